@@ -9,8 +9,15 @@ import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { CliActions, CliContext, FleetConnection } from "./cli-actions.ts";
 import type { ApplicationCommands } from "./objects/application-words.ts";
 import type { ApplyStep, InputFormat, ReadKustomization } from "./objects/input-format.ts";
+import type { KindCommands } from "./objects/kind-commands.ts";
 import type { Flags } from "./objects/object-options.ts";
 import type { ObjectSession } from "./objects/object-session.ts";
+
+/** Loads the capabilities' additions. Everyday commands load at most the kinds. */
+export interface CommandLists {
+  readonly loadSets: () => Promise<readonly CommandSet[]>;
+  readonly loadKinds: () => Promise<readonly KindCommands[]>;
+}
 
 export interface CommandSet<Own extends object = object> {
   /** The local actions of the commands. Each action loads its code when it is called; tests replace them. */

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { addAccessCommands } from "./access/access-commands.ts";
 import { addBoardCommands } from "./board-commands.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
-import type { CommandSet, HelpPlace } from "./command-set.ts";
+import type { CommandLists, CommandSet, HelpPlace } from "./command-set.ts";
 import { addCommonAliases } from "./common-aliases.ts";
 import { addConfigCommand } from "./config-command.ts";
 import { tellCommandsApart } from "./confusable-commands.ts";
@@ -28,6 +28,7 @@ import { addChangingCommands } from "./objects/changing-commands.ts";
 import { addCreatingCommands } from "./objects/create/creating-commands.ts";
 import { addEditCommand, addEditingCommands } from "./objects/edit/editing-commands.ts";
 import { addKustomizeOption, manifestFormat } from "./objects/input-format.ts";
+import type { KindCommands } from "./objects/kind-commands.ts";
 import { sessionOpener } from "./objects/object-options.ts";
 import { withNamespaceHint } from "./objects/other-namespace.ts";
 import { addCordonCommands, addPodCommands } from "./objects/pod-commands.ts";
@@ -44,16 +45,22 @@ export async function runProgram(
   args: readonly string[],
   actions: CliActions,
   io: CliContext,
-  loadSets: () => Promise<readonly CommandSet[]>,
+  lists: CommandLists,
 ): Promise<void> {
   const program =
-    buildStandaloneProgram(findCommandWord(args), actions, io) ?? buildProgram(actions, io, await loadSets());
+    (await buildStandaloneProgram(findCommandWord(args), actions, io, lists.loadKinds)) ??
+    buildProgram(actions, io, await lists.loadSets(), await lists.loadKinds());
   const ordered = moveLeadingOptions(program, args);
   const run = () => runWithLocalHint(program, ordered, actions);
   return withNamespaceHint(program, ordered, sessionOpener(actions, io), run);
 }
 
-export function buildProgram(actions: CliActions, io: CliContext, sets: readonly CommandSet[]): Command {
+export function buildProgram(
+  actions: CliActions,
+  io: CliContext,
+  sets: readonly CommandSet[],
+  kinds: readonly KindCommands[],
+): Command {
   const program = createEmptyProgram(io);
   const extensions = sets.map((set) => set.extend({ ...set.actions, ...actions }, io));
   const addExtensions = (place: HelpPlace) => {
@@ -90,17 +97,17 @@ export function buildProgram(actions: CliActions, io: CliContext, sets: readonly
   addAccessCommands(program, actions, io);
   addAdministratorCommands(program, actions, io);
   program.commandsGroup("Applications and other objects, as with kubectl:");
-  addReadingCommands(program, open, fallBack);
+  addReadingCommands(program, open, fallBack, async () => kinds);
   addChangingCommands(program, open, inputFormat, { applyStep, applications, beforeDeletion });
-  addCreatingCommands(program, open, io);
+  addCreatingCommands(program, open, io, kinds);
   addEditingCommands(program, open);
   addEditCommand(program, actions, open, applications);
   addExtensions("afterAnnotate");
-  addWorkloadCommands(program, open, applications);
+  addWorkloadCommands(program, open, kinds, applications);
   addExtensions("afterResume");
   addCordonCommands(program, open);
   addExtensions("afterUncordon");
-  addPodCommands(program, actions, open, fallBack);
+  addPodCommands(program, actions, open, fallBack, kinds);
   addTransferCommands(program, actions, io);
   addExtensions("afterExec");
   program.commandsGroup("This program:");

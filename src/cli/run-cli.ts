@@ -2,7 +2,7 @@ import { CommanderError } from "commander";
 import { messageOf } from "../lib/errors.ts";
 import { ownValue } from "../lib/own-value.ts";
 import type { CliActions } from "./cli-actions.ts";
-import type { CommandSet } from "./command-set.ts";
+import type { CommandLists } from "./command-set.ts";
 import { type ProcessContext, withEscapedOutput } from "./escape-output.ts";
 import { explainMissingRoot } from "./needs-root.ts";
 import { ExitCode } from "./objects/exit-code.ts";
@@ -16,12 +16,12 @@ export async function runCli(
   args: readonly string[],
   actions: CliActions,
   context: ProcessContext,
-  loadSets: () => Promise<readonly CommandSet[]>,
+  lists: CommandLists,
 ): Promise<number> {
   const io = withEscapedOutput(context);
   try {
     if (args[0] === "run") await buildRunProgram(actions, io).parseAsync(args, { from: "user" });
-    else await (await import("./program.ts")).runProgram(args, actions, io, loadSets);
+    else await (await import("./program.ts")).runProgram(args, actions, io, lists);
     return 0;
   } catch (error) {
     if (io.signal.aborted && isCausedBy(error, io.signal.reason)) return 0;
@@ -32,7 +32,7 @@ export async function runCli(
       return error.code;
     }
     const message = explainMissingRoot(error) ?? messageOf(error);
-    io.err(`bramble: ${message.replaceAll("\n", " ")}${await findAccessAdvice(error, loadSets)}\n`);
+    io.err(`bramble: ${message.replaceAll("\n", " ")}${await findAccessAdvice(error, lists)}\n`);
     if (io.debug && error instanceof Error) io.err(`${error.stack ?? ""}${formatCauseChain(error)}\n`);
     return 1;
   }
@@ -47,7 +47,7 @@ function formatCauseChain(error: Error): string {
 }
 
 /** Returns advice to append to the API's refusals, which have Kubernetes' words and name no remedy. */
-async function findAccessAdvice(error: unknown, loadSets: () => Promise<readonly CommandSet[]>): Promise<string> {
+async function findAccessAdvice(error: unknown, lists: CommandLists): Promise<string> {
   if (messageOf(error) === "Unauthorized")
     return ": the fleet refuses this kubeconfig's token or certificate, which may be revoked or expired; an administrator can make a new kubeconfig with `bramble access grant`";
   const [, verb = "", resource] =
@@ -57,7 +57,7 @@ async function findAccessAdvice(error: unknown, loadSets: () => Promise<readonly
   // Commands for devices and data also begin by listing the boards.
   if (isRead && resource === "nodes")
     return "; this needs a ClusterRoleBinding to view, or for more than looking at boards to cluster-admin";
-  const sets = isRead ? await loadSets() : [];
+  const sets = isRead ? await lists.loadSets() : [];
   const [role] = sets.flatMap(({ readerRoles }) => ownValue(readerRoles, resource) ?? []);
   return `; this needs a ClusterRoleBinding to ${role ?? "a role with that right, such as cluster-admin"}`;
 }

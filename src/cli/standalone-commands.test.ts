@@ -12,10 +12,11 @@ function outline(command: Command): unknown {
   };
 }
 
-it("a command is the same alone as in the whole program, where capabilities could have added to it", () => {
+it("a command is the same alone as in the whole program, where capabilities could have added to it", async () => {
   const { commands } = programOfBramble();
-  const compared = commands.flatMap((command) => {
-    const alone = standaloneProgramOf(command.name())?.commands.find((each) => each.name() === command.name());
+  const programs = await Promise.all(commands.map((command) => standaloneProgramOf(command.name())));
+  const compared = commands.flatMap((command, index) => {
+    const alone = programs[index]?.commands.find((each) => each.name() === command.name());
     if (alone === undefined) return [];
     expect(outline(alone)).toEqual(outline(command));
     return command.name();

@@ -149,7 +149,8 @@ async function main(): Promise<void> {
   process.stdout.on("error", (error) => outputEnded.abort(error));
   process.stderr.on("error", () => {});
   const loadSets = async () => (await import("./lists/commands.ts")).commandSets;
-  const exitCode = await runCli(process.argv.slice(2), actions, context, loadSets);
+  const loadKinds = async () => (await import("./lists/kind-commands.ts")).kindCommands;
+  const exitCode = await runCli(process.argv.slice(2), actions, context, { loadSets, loadKinds });
   // Writes to a slow pipe or a Windows terminal finish later.
   await new Promise((resolve) => process.stdout.write("", () => setImmediate(resolve)));
   // A reader that has gone is no error, but a full disk is one.

@@ -60,6 +60,8 @@ export interface AddedPage extends MenuFacts {
   readonly View: ComponentType<{ readonly path: readonly string[] }>;
   /** Problems of objects of this kind link to this page. */
   readonly kind?: string;
+  /** Whether each of these objects has its own page, at `#/<name>/<namespace>/<object>`. */
+  readonly hasObjectPages?: boolean;
 }
 
 /** The places on pages where extensions add sections, with the properties that a section gets. */

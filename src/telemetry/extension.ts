@@ -42,6 +42,8 @@ export interface ExtensionContext {
   readonly informers: SharedInformers;
   readonly boards: Pick<BoardStates, "copyAges" | "presenceOf" | "telemetryOf">;
   readonly follow: Follow;
+  /** Publishes topics again, after a change of something other than an object. */
+  readonly republish: (topics: Iterable<TelemetryTopic>) => void;
 }
 
 export interface TelemetryAdditions extends TroubleSource, WorkloadAdditions {
@@ -49,6 +51,10 @@ export interface TelemetryAdditions extends TroubleSource, WorkloadAdditions {
   measured?(board: string, telemetry: BoardTelemetry): void;
   /** The payload of a board's topic `history`. */
   nodeHistory?(board: string): NodeHistory | undefined;
+  /** The topics that only this capability has. They are published again when a board comes or goes. */
+  listOwnTopics?(): Iterable<TelemetryTopic>;
+  /** The payload of one of these; undefined for any other topic. */
+  ownPayload?(topic: TelemetryTopic): object | undefined;
   fleetFields?(): Partial<FleetSummary>;
   podFields?(pod: Pod): Partial<PodTelemetry>;
   claimFields?(claim: PersistentVolumeClaim, volume: PersistentVolume | undefined): Partial<ClaimTelemetry>;

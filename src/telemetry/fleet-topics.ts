@@ -29,7 +29,7 @@ import type { Attentions } from "./attention/attention-watch.ts";
 import type { TroubleView } from "./attention/plan.ts";
 import type { VoterOnlyView } from "./attention/voter-only-troubles.ts";
 import type { BoardStates } from "./availability/board-states.ts";
-import { addedFields, type Follow, type TelemetryAdditions, type TelemetryExtension } from "./extension.ts";
+import { addedFields, type ExtensionContext, type TelemetryAdditions, type TelemetryExtension } from "./extension.ts";
 import { claimTelemetry } from "./topics/claim.ts";
 import { fleetSummary } from "./topics/fleet-summary.ts";
 import type { FleetView, FleetVoter, UnknownBoard } from "./topics/fleet-view.ts";
@@ -60,12 +60,16 @@ export class FleetTopics {
   readonly #options: FleetTopicsOptions;
   readonly #boards: BoardStates;
 
-  constructor(options: FleetTopicsOptions, boards: BoardStates, follow: Follow) {
+  constructor(
+    options: FleetTopicsOptions,
+    boards: BoardStates,
+    changes: Pick<ExtensionContext, "follow" | "republish">,
+  ) {
     const { clock, informers, timeZones, extensions } = options;
     this.#options = options;
     this.#boards = boards;
     const ownBoard = nodeOfVoter(options.self);
-    this.additions = extensions.map((extend) => extend({ clock, ownBoard, informers, boards, follow }));
+    this.additions = extensions.map((extend) => extend({ clock, ownBoard, informers, boards, ...changes }));
     this.applications = new Applications(informers, timeZones, this.additions);
     this.informers = {
       ...this.applications.informers,
@@ -131,6 +135,12 @@ export class FleetTopics {
     for (const { metadata } of this.informers.pods.cache.values()) yield podTopic(metadata);
     for (const { metadata } of this.informers.claims.cache.values()) yield claimTopic(metadata);
     for (const workload of this.applications.workloadRefs()) yield { about: "workload", ...workload };
+    yield* this.listAdded();
+  }
+
+  /** The topics of the extensions. */
+  *listAdded(): Iterable<TelemetryTopic> {
+    for (const each of this.additions) yield* each.listOwnTopics?.() ?? [];
   }
 
   topicName(topic: TelemetryTopic): string {
@@ -173,6 +183,8 @@ export class FleetTopics {
           const application = applications.find(topic, view);
           return json(application && applications.buildTelemetry(application, view));
         }
+        case "boardJob":
+          return json(additions.flatMap((each) => each.ownPayload?.(topic) ?? []).at(0));
         case "attention":
           return json(publicAttention(attentions.get(topic.id)));
         case "event":

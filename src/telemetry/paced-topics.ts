@@ -35,7 +35,7 @@ export class PacedTopics {
   }
 
   notePublished(name: string, topic: TelemetryTopic, { length }: string): void {
-    if (topic.about !== "workload" || length < pacedLengthMin) return;
+    if (!["workload", "boardJob"].includes(topic.about) || length < pacedLengthMin) return;
     const cancel = this.#clock.after(length / lengthPerMs, () => {
       this.#rests.delete(name);
       if (rest.hasChanged) this.#onDue(topic);

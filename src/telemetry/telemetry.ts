@@ -72,7 +72,10 @@ export class Telemetry {
       signal,
     );
     const touch = (touched: Iterable<TelemetryTopic>) => this.#schedulePublish(touched);
-    this.#topics = new FleetTopics(options, this.#boards, createFollow(options.informers, touch));
+    this.#topics = new FleetTopics(options, this.#boards, {
+      follow: createFollow(options.informers, touch),
+      republish: touch,
+    });
     this.#attention = new AttentionWatch({
       clock: options.clock,
       view: () => this.#topics.troubleView(),
@@ -148,6 +151,7 @@ export class Telemetry {
 
   #presenceChanged(node: string): void {
     this.#schedulePublish([...nodeTopics(node), { about: "fleet" }]);
+    this.#schedulePublish(this.#topics.listAdded());
     // Counts and addresses depend on which boards are online.
     this.#schedulePublish(
       Iterator.from(this.#topics.applications.workloadRefs()).map((each) => ({ about: "workload", ...each })),

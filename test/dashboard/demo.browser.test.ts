@@ -45,6 +45,19 @@ it("signs the visitor in, and runs what they deploy and roll out", { timeout: 30
   await poll("logs daemonset/sensor").toSatisfy((out: string) => out.match(/sensor:2 runs/g)?.length === 3);
 });
 
+it("runs a BoardJob on every board, and reports one that fails with a remedy", { timeout: 300_000 }, async () => {
+  expect(await bramble("create boardjob tidy --image tidy:broken")).toMatchObject({ code: 0 });
+  await poll("status").toContain("The BoardJob default/tidy has failed on 3 boards");
+  const [, remedy = ""] = /bramble (logs .*)/.exec((await bramble("status")).out) ?? [];
+  await poll(remedy).toContain("so the container crashes");
+
+  await bramble("set image boardjob/tidy run=tidy:2");
+  expect((await bramble("rollout status boardjob/tidy")).out).toContain("has succeeded on every board");
+  await poll("get runs tidy").toSatisfy((out: string) => out.match(/Succeeded .*tidy:2 runs/g)?.length === 3);
+  await open("#/board-jobs/default/tidy");
+  await page.getByRole("row", { name: "pi-2" }).getByText("nothing of tidy:2 runs").waitFor();
+});
+
 it("says what it cannot do, and gives a pod no path of the machine", { timeout: 300_000 }, async () => {
   expect((await bramble("exec deploy/nginx -- sh")).err).toContain("the demo cannot run a shell");
   expect((await bramble("token create")).err).toMatch(/the demo cannot add or remove boards.*end the demo/);

@@ -4,6 +4,7 @@ import type { Page } from "playwright-core";
 import type { FixtureFleet } from "./fixture-fleet.ts";
 import { fillReport, fillThermometer, openVariableForm } from "./pages/application-pages.ts";
 import { backupAnswers, fillBackups, fillInSchedule } from "./pages/backup-pages.ts";
+import { boardJobPages } from "./pages/board-job-pages.ts";
 import { boardListPages } from "./pages/board-list-pages.ts";
 import { boardPages, fillBrowsers } from "./pages/board-pages.ts";
 import { fillDeployOffers, fillInDeployForm } from "./pages/deploy-pages.ts";
@@ -75,6 +76,8 @@ export const everyPage: readonly ListedPage[] = [
   { name: "edit", hash: "#/apply/default/deployments/greeter", fill: fillSources, prepare: previewMistake },
   { name: "sources", hash: "#/sources", fill: fillSources },
   { name: "new-source", hash: "#/sources/new", prepare: enterRepository },
+
+  ...boardJobPages,
 
   // Images and alerts
   { name: "images", hash: "#/images", fill: fillImages, answers: imagesAnswers },

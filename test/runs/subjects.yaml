@@ -8,7 +8,7 @@ backups:
   - test/lab/{backup,dead-card,rehearsal,restored-fleet,stolen-backups,upgraded-data}.*
   - test/dashboard/backups.*
 board-jobs:
-  - test/{integration,lab,simulation}/**/board-job*
+  - test/{dashboard,integration,lab,simulation}/**/board-job*
 bridges:
   - test/{disk,integration,lab}/*bridge*
   - test/simulation/bridges/**

@@ -9,6 +9,7 @@ import { overviewPath, overviewSchema } from "../../protocol/telemetry/overview.
 import { textTable } from "../output.ts";
 import { describeWrites } from "../writes-text.ts";
 import { findWorkloadTargets } from "./application-targets.ts";
+import { findKindCommands, type KindCommands } from "./kind-commands.ts";
 import { findNamedApplication, formatWorkload } from "./named-application.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
@@ -27,18 +28,19 @@ export async function describeObjects(
   session: ObjectSession,
   words: readonly string[],
   flags: DescribeFlags,
+  kinds: readonly KindCommands[],
 ): Promise<void> {
   const name = findApplicationName(session, words);
   if (name === undefined) {
     const workloads = await findWorkloadTargets(session, words, flags);
-    return describeTargets(session, workloads ?? parseTargets(session.kinds, words), flags);
+    return describeTargets(session, workloads ?? parseTargets(session.kinds, words), flags, kinds);
   }
   const miss = new UsageError(`${JSON.stringify(name)} is neither a kind nor an application: see \`bramble get apps\``);
   const application = await findNamedApplication(session, name, flags, miss);
   if (application.workloads.length === 0)
     throw new UsageError(`only claims are left of ${name}: see \`bramble get claims -A\``);
   const targets = parseTargets(session.kinds, application.workloads.map(formatWorkload));
-  await describeTargets(application.session, targets, flags);
+  await describeTargets(application.session, targets, flags, kinds);
 }
 
 /** Reads `notes` or `app notes`. A served kind of that name wins. */
@@ -52,6 +54,7 @@ async function describeTargets(
   session: ObjectSession,
   targets: readonly Target[],
   flags: DescribeFlags,
+  kinds: readonly KindCommands[],
 ): Promise<void> {
   const texts: string[] = [];
   for (const target of targets) {
@@ -59,12 +62,12 @@ async function describeTargets(
     const body = await session.request({ method: "GET", path: session.pathOf(target), query });
     const objects = target.name === undefined ? parsePlainList(body).items : [parsePlainObject(body)];
     const writes = target.kind.kind === "Node" ? await readWrites(session) : [];
+    const verbs = await findKindCommands(kinds, target.kind)?.load();
     for (const object of objects) {
+      const text = (await verbs?.describe(session, object)) ?? describeObject(object);
       const events = flags.showEvents ? await describeEvents(session, target.kind, object) : "";
       const own = writes.find(({ node }) => node === object.metadata.name);
-      texts.push(
-        `${describeObject(object)}${own === undefined ? "" : `Disk Writes: ${describeWrites(own)}\n`}${events}`,
-      );
+      texts.push(`${text}${own === undefined ? "" : `Disk Writes: ${describeWrites(own)}\n`}${events}`);
     }
   }
   if (texts.length === 0) session.io.err("No resources found.\n");

@@ -1,8 +1,9 @@
-/** `bramble create job` runs a CronJob now; `bramble suspend` and `resume` pause CronJobs and Jobs. */
+/** `bramble create job` runs a CronJob now; `bramble suspend` and `resume` pause jobs of all kinds. */
 
 import { buildManualJob } from "../../api/rules/cron-job/manual-job.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { findTarget, type WorkloadNeed } from "./application-targets.ts";
+import { findKindCommands, type KindCommands } from "./kind-commands.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import { formatObjectName, type ObjectSession } from "./object-session.ts";
 import { parseTargets } from "./targets.ts";
@@ -26,11 +27,12 @@ export async function setSuspended(
   session: ObjectSession,
   words: readonly string[],
   isSuspended: boolean,
+  kinds: readonly KindCommands[],
 ): Promise<void> {
   const verb = isSuspended ? "suspended" : "resumed";
   for (const { kind, name } of parseTargets(session.kinds, words)) {
-    if (kind.group !== "batch")
-      throw new UsageError(`a ${kind.singular} cannot be ${verb}: only a cronjob or a job can`);
+    if (kind.group !== "batch" && findKindCommands(kinds, kind) === undefined)
+      throw new UsageError(`a ${kind.singular} cannot be ${verb}: only a cronjob, a boardjob or a job can`);
     if (name === undefined) throw new UsageError(`name the ${kind.singular}, as in \`${kind.singular}/backup\``);
     await session.request({
       method: "PATCH",

@@ -12,6 +12,7 @@ import { durationParser } from "../option-values.ts";
 import { addGroupOptions, type GroupFlags } from "../run-on-boards.ts";
 import { addConnectionOptions } from "../shared-options.ts";
 import { ExitCode } from "./exit-code.ts";
+import { findKindCommands, type KindCommands } from "./kind-commands.ts";
 import { addLogFilterOptions, findLogBoards } from "./log-filter-options.ts";
 import {
   findLogHistory,
@@ -51,7 +52,13 @@ export interface ExecFlags {
   readonly tty: boolean;
 }
 
-export function addPodCommands(program: Command, actions: CliActions, open: Open, fallBack: FallBack): void {
+export function addPodCommands(
+  program: Command,
+  actions: CliActions,
+  open: Open,
+  fallBack: FallBack,
+  kinds: readonly KindCommands[],
+): void {
   const logs = namespacedCommand(
     program.command("logs").description("show the logs of an application or a pod, also of a deleted one"),
   );
@@ -63,9 +70,10 @@ export function addPodCommands(program: Command, actions: CliActions, open: Open
         .argParser(durationParser("--until"))
         .implies({ history: true }),
     )
-    .action((pod: string | undefined, flags: ShowFlags & GivenLogsFlags) =>
-      (flags.history ? showHistory : showLogs)(pod, { ...flags, ...toLogsFlags(flags) }, open, fallBack),
-    );
+    .action((pod: string | undefined, given: ShowFlags & GivenLogsFlags) => {
+      const flags = { ...given, ...toLogsFlags(given) };
+      return flags.history ? showHistory(pod, flags, open, kinds) : showLogs(pod, flags, open, fallBack, kinds);
+    });
   const exec = namespacedCommand(
     program
       .command("exec")
@@ -89,11 +97,18 @@ export function addPodCommands(program: Command, actions: CliActions, open: Open
 }
 
 /** Prints a pod's logs. Falls back to the local board only before any output, so that no line is printed twice. */
-async function showLogs(pod: string | undefined, flags: ShowFlags, open: Open, fallBack: FallBack) {
+async function showLogs(
+  pod: string | undefined,
+  flags: ShowFlags,
+  open: Open,
+  fallBack: FallBack,
+  kinds: readonly KindCommands[],
+) {
   let print: () => Promise<void>;
   try {
     const session = await open(flags);
-    print = await findLogs(session, pod, { ...flags, ...(await findLogBoards(session, flags)) });
+    const chosen = { ...flags, ...(await findLogBoards(session, flags)) };
+    print = findLogsOfAddedKind(session, pod ?? "", chosen, kinds) ?? (await findLogs(session, pod, chosen));
   } catch (error) {
     // The local fallback works only for pods, because a board does not store workloads. It knows no other board.
     if ((pod !== undefined && podNameOf(pod) === undefined) || hasBoardChoice(flags) || flags.search !== undefined)
@@ -116,6 +131,18 @@ async function findLogs(session: ObjectSession, word: string | undefined, flags:
     if (word !== undefined && isMissing(error, podResource, word)) return findLogsOfName(session, word, flags, error);
     return findDeletedPodLogs(session, word, flags, error);
   }
+}
+
+/** The logs of `KIND/NAME` for a capability's kind; undefined for any other word. */
+function findLogsOfAddedKind(
+  session: ObjectSession,
+  word: string,
+  flags: HistoryFlags,
+  kinds: readonly KindCommands[],
+) {
+  const [kind = "", name] = word.split(/\/(.*)/s);
+  const added = findKindCommands(kinds, session.kinds.find(kind));
+  return added && name ? async () => (await added.load()).printLogs(session, name, flags) : undefined;
 }
 
 /** The logs of `app/NAME`; undefined for any other word. */
@@ -150,10 +177,17 @@ async function findDeletedPodLogs(
   return () => printStoredLogs(session, runs, flags);
 }
 
-async function showHistory(word: string | undefined, given: ShowFlags, open: Open): Promise<void> {
+async function showHistory(
+  word: string | undefined,
+  given: ShowFlags,
+  open: Open,
+  kinds: readonly KindCommands[],
+): Promise<void> {
   const name = requireHistoryFlags(word, given);
   const session = await open(given);
   const flags = { ...given, ...(await findLogBoards(session, given)) };
+  const ofAddedKind = findLogsOfAddedKind(session, name, flags, kinds);
+  if (ofAddedKind !== undefined) return ofAddedKind();
   const ofApplication = await findLogsOfApplicationWord(session, name, flags);
   if (ofApplication !== undefined) return ofApplication();
   const ofObject = await findLogHistory(session, [name], flags);

@@ -8,15 +8,24 @@ import { parseApplications } from "./application-words.ts";
 import type { describeObjects } from "./describe-command.ts";
 import type { showEvents } from "./events-command.ts";
 import { type GetFlags, getObjects, localPodNames } from "./get-command.ts";
+import type { KindCommands } from "./kind-commands.ts";
 import { type Flags, namespacedCommand, type Open, outputOption, selectorOption } from "./object-options.ts";
 import { optionalDuration } from "./object-values.ts";
 import { kindWords } from "./targets.ts";
 import type { topPods } from "./top-command.ts";
 import type { WaitFlags } from "./wait-command.ts";
 
-export function addReadingCommands(program: Command, open: Open, fallBack: FallBack): void {
+export function addReadingCommands(
+  program: Command,
+  open: Open,
+  fallBack: FallBack,
+  loadKinds: () => Promise<readonly KindCommands[]>,
+): void {
   namespacedCommand(program.command("get").alias("ls").description("show objects"), true)
-    .argument("<objects...>", "a kind, a kind and names, or KIND/NAME; `apps` lists applications")
+    .argument(
+      "<objects...>",
+      "a kind, a kind and names, or KIND/NAME; `apps` lists applications, `runs NAME` a BoardJob's results",
+    )
     .addOption(outputOption())
     .addOption(selectorOption())
     .option("--field-selector <fields>", "objects with these fields, as in spec.nodeName=b1")
@@ -27,6 +36,10 @@ export function addReadingCommands(program: Command, open: Open, fallBack: FallB
     .action(async (words: string[], flags: Flags & GetFlags) => {
       try {
         const session = await open(flags, kindWords(words));
+        const [word = "", ...names] = words.length === 1 ? words.join().split("/") : words;
+        const kinds = kindWords(words).every((each) => session.kinds.has(each)) ? [] : await loadKinds();
+        const added = kinds.find(({ resultsWord }) => resultsWord === word);
+        if (added !== undefined) return await (await added.load()).showResults(session, names, flags);
         const named = parseApplications(session, words, flags);
         if (named === undefined) await getObjects(session, words, flags);
         else await (await import("./get-applications.ts")).getApplications(named, flags);
@@ -41,7 +54,7 @@ export function addReadingCommands(program: Command, open: Open, fallBack: FallB
     .addOption(selectorOption())
     .addOption(new Option("--show-events <bool>", "show events").default(true).argParser((text) => text !== "false"))
     .action(async (words: string[], flags: Flags & Parameters<typeof describeObjects>[2]) =>
-      (await import("./describe-command.ts")).describeObjects(await open(flags), words, flags),
+      (await import("./describe-command.ts")).describeObjects(await open(flags), words, flags, await loadKinds()),
     );
   namespacedCommand(program.command("events").description("show recent events"), true)
     .option("--for <object>", "events of this object, as in pod/web-0; app/NAME includes its pods")

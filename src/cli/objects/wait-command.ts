@@ -23,6 +23,7 @@ const conditionsSchema = z.object({
   status: z
     .object({
       observedGeneration,
+      phase: z.string().optional().catch(undefined),
       conditions: z.array(z.object({ type: z.string(), status: z.string(), observedGeneration })).optional(),
     })
     .default({}),
@@ -89,10 +90,14 @@ function hasReadyPods(workload: unknown): boolean {
   return (status.observedGeneration ?? 0) >= metadata.generation && ready >= desired;
 }
 
-/** `type` and `value` are in lower case. A condition about an earlier generation of the object does not count. */
+/**
+ * `type` and `value` are in lower case. A condition about an earlier generation of the object does not count. The phase of
+ * an object without conditions, such as a BoardJob's `Complete`, counts as one.
+ */
 function hasCondition(object: unknown, type: string, value: string): boolean {
   const { metadata, status } = conditionsSchema.parse(object);
-  const condition = status.conditions?.find((each) => each.type.toLowerCase() === type);
+  const conditions = status.conditions ?? [{ type: status.phase ?? "", status: "True" }];
+  const condition = conditions.find((each) => each.type.toLowerCase() === type);
   const observed = condition?.observedGeneration ?? status.observedGeneration ?? metadata.generation;
   return condition?.status.toLowerCase() === value && observed >= metadata.generation;
 }

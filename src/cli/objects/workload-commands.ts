@@ -2,11 +2,17 @@
 
 import { type Command, Option } from "commander";
 import { type ApplicationCommands, parseApplications, yesOption } from "./application-words.ts";
+import type { KindCommands } from "./kind-commands.ts";
 import { type Flags, namespacedCommand, type Open } from "./object-options.ts";
 import { parseWholeNumber } from "./object-values.ts";
 import type { AutoscaleFlags, ScaleFlags } from "./scale-command.ts";
 
-export function addWorkloadCommands(program: Command, open: Open, applications?: ApplicationCommands): void {
+export function addWorkloadCommands(
+  program: Command,
+  open: Open,
+  kinds: readonly KindCommands[],
+  applications?: ApplicationCommands,
+): void {
   namespacedCommand(program.command("scale").description("set the number of a workload's pods"))
     .argument("<objects...>", "as in app/notes or deployment/web")
     .addOption(new Option("--replicas <n>", "number of pods").argParser(parseWholeNumber).makeOptionMandatory())
@@ -28,8 +34,8 @@ export function addWorkloadCommands(program: Command, open: Open, applications?:
       (await import("./scale-command.ts")).autoscaleWorkload(await open(flags), words, flags),
     );
   for (const [word, description] of [
-    ["suspend", "stop an application or a Job, or start no more runs of a CronJob, until it is resumed"],
-    ["resume", "start a stopped application, or let a suspended CronJob or Job continue"],
+    ["suspend", "stop an application or a Job, or start no more runs of a CronJob or BoardJob, until it is resumed"],
+    ["resume", "start a stopped application, or let a suspended CronJob, BoardJob or Job continue"],
   ] as const) {
     const command = namespacedCommand(program.command(word).description(description))
       .argument("<objects...>", "as in app/notes or cronjob/backup")
@@ -37,7 +43,7 @@ export function addWorkloadCommands(program: Command, open: Open, applications?:
         const session = await open(flags);
         const named = parseApplications(session, words, flags);
         if (named && applications) return applications.setStopped(named, word === "suspend");
-        await (await import("./job-commands.ts")).setSuspended(session, words, word === "suspend");
+        await (await import("./job-commands.ts")).setSuspended(session, words, word === "suspend", kinds);
       });
     if (word === "suspend") command.addOption(yesOption());
   }

@@ -26,6 +26,7 @@ import { ensureOwnerKey, findOwnerKey, upgradeCommands } from "../../capabilitie
 import { volumeCommands } from "../../capabilities/volumes/linux/commands.ts";
 import { rekeyCommands } from "../../cli/rekey-command.ts";
 import { holdingFinders } from "./holdings.ts";
+import { kindCommands } from "./kind-commands.ts";
 import { otherData } from "./other-data.ts";
 
 const applications = applicationVerbs(async () => (await import("../../platform/host/age-keys.ts")).readAgeKeys());
@@ -44,7 +45,7 @@ export const commandSets = [
   backupCommands(async () => (await import("../commands/replace-fleet.ts")).restoringBoard, applications),
   composeCommands({ loadBuiltImage, offerLogins, warnOfSource }),
   sourceCommands,
-  rolloutCommands(applications),
+  rolloutCommands(applications, kindCommands),
   bridgeCommands,
   volumeCommands(otherData, applicationRecoveries),
   siteStatusCommands,

@@ -1,6 +1,7 @@
 /** What runs in `bramble demo`. Nothing here may start a program, open a connection, or use a path of the machine. */
 
 import { applicationsLeader } from "../../capabilities/applications/leader/reconcile.ts";
+import { boardJobsPart } from "../../capabilities/board-jobs/linux/board-jobs-part.ts";
 import { composeLeader } from "../../capabilities/compose/leader/compose-leader.ts";
 import { composeNetworksLeader } from "../../capabilities/compose/leader/networks/networks-leader.ts";
 import { composePart } from "../../capabilities/compose/linux/compose-part.ts";
@@ -38,6 +39,7 @@ export const demoMachinery: DemoMachinery = {
     volumesPart,
     composePart,
     rolloutsPart,
+    boardJobsPart,
     createHistoryPart(async () => 0),
   ],
   leaderExtensions: (node) => [

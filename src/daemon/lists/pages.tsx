@@ -2,6 +2,7 @@
 
 import { applicationsDashboard } from "../../capabilities/applications/dashboard/applications-dashboard.tsx";
 import { backupsDashboard } from "../../capabilities/backups/dashboard/backups-dashboard.ts";
+import { boardJobsDashboard } from "../../capabilities/board-jobs/dashboard/board-jobs-dashboard.tsx";
 import { bridgesDashboard } from "../../capabilities/bridges/dashboard/bridges-dashboard.tsx";
 import { composeDashboard } from "../../capabilities/compose/dashboard/compose-dashboard.ts";
 import { demoDashboard } from "../../capabilities/demo/dashboard/demo-dashboard.tsx";
@@ -31,6 +32,7 @@ export const dashboardExtensions: readonly DashboardExtension[] = [
   deployDashboard,
   devicesDashboard,
   rolloutsDashboard,
+  boardJobsDashboard,
   imagesDashboard,
   updatesDashboard,
   sourcesDashboard,

@@ -5,6 +5,7 @@ import { FleetReports } from "../../capabilities/board-jobs/leader/fleet-reports
 import { boardJobsLeader } from "../../capabilities/board-jobs/leader/reconcile.ts";
 import { runPeers } from "../../capabilities/board-jobs/leader/run-peers.ts";
 import { runTablePlugin } from "../../capabilities/board-jobs/leader/serve-run-table.ts";
+import { boardJobsTelemetry } from "../../capabilities/board-jobs/leader/telemetry/board-jobs-telemetry.ts";
 import type { LeaderContext } from "../../controllers/controller-extension.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { BoardStreams } from "../../protocol/board-stream.ts";
@@ -21,7 +22,7 @@ export function openVoterBoardJobs(streams: BoardStreams, log: Logger, closing: 
     informers.for(nodeResource).onChange(({ type, key }) => type === "deleted" && reports.forget(key));
     return { measured: (board, { jobsMark }) => jobsMark !== undefined && reports.markHeard(board, jobsMark) };
   };
-  const extensions: readonly TelemetryExtension[] = [hearMarks];
+  const extensions: readonly TelemetryExtension[] = [hearMarks, boardJobsTelemetry(reports)];
   return {
     reports,
     extensions,

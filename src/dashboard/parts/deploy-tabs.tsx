@@ -5,6 +5,7 @@ const tabs = [
   { to: { view: "added", name: "deploy", path: ["compose"] }, words: "Compose file" },
   { to: { view: "added", name: "sources", path: ["new"] }, words: "Repository" },
   { to: { view: "added", name: "deploy", path: ["yaml"] }, words: "YAML" },
+  { to: { view: "added", name: "board-jobs", path: ["new"] }, words: "Job" },
 ] as const;
 
 /** The tabs that join the ways to deploy an application. */

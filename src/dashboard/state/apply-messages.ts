@@ -142,6 +142,7 @@ function removeTopicObject(draft: Draft, topic: TelemetryTopic): void {
       return;
     case "fleet":
     case "fleetAvailability":
+    case "boardJob":
     case "event":
     case "history":
       return;

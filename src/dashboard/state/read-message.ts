@@ -36,7 +36,9 @@ export function readMessage(fleet: string, { topic: text, payload }: RawMessage)
     case "fleet":
       return parseContent({ about: "fleet" }, fleetSummarySchema, parseJsonOrUndefined(payload));
     // The fleet's availability is ignored, because the page's own connection state is more informative.
+    // The pages of BoardJobs read the API, which has the logs too.
     case "fleetAvailability":
+    case "boardJob":
       return { about: "nothing" };
     case "node":
       return parseNodeMessage(topic.node, topic.what, payload);

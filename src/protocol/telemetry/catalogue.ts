@@ -3,6 +3,7 @@
  */
 
 import type { z } from "zod";
+import { boardJobTelemetrySchema } from "./board-job-telemetry.ts";
 import { nodeBridgesSchema } from "./bridge-telemetry.ts";
 import { fleetSummarySchema } from "./fleet-summary.ts";
 import { historyEntrySchema } from "./history-entry.ts";
@@ -121,6 +122,13 @@ export const telemetryCatalogue: readonly CataloguedTopic[] = [
     schema: claimTelemetrySchema,
     retained: true,
     description: "A persistent volume claim. An empty message follows when it is deleted.",
+  },
+  {
+    pattern: "namespaces/<namespace>/boardjobs/<name>/runs",
+    title: "board-job",
+    schema: boardJobTelemetrySchema,
+    retained: true,
+    description: "The results of a BoardJob, without logs. An empty message follows when it is deleted.",
   },
   {
     pattern: "namespaces/<namespace>/events",

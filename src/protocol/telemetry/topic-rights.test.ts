@@ -40,7 +40,7 @@ describe("the rights that a filter takes", () => {
   it("of everything are those of every family", () => {
     const namespaced = [
       ...["pods", "daemonsets.apps", "deployments.apps", "statefulsets.apps", "jobs.batch", "jobs.batch"],
-      ...["persistentvolumeclaims", "events"],
+      ...["persistentvolumeclaims", "jobs.batch", "events"],
     ];
     expect(shown(`${root}/#`)).toEqual(["nodes", "nodes", "nodes", "nodes", ...namespaced, "nodes", "events"]);
     expect(shown(`${root}/namespaces/#`)).toEqual([...namespaced, "events"]);

@@ -37,6 +37,8 @@ const families: readonly Family[] = [
     topicFamily(`namespaces/+/workloads/${workload.plural}/+`, right.group, right.plural),
   ),
   topicFamily("namespaces/+/claims/+", "", "persistentvolumeclaims"),
+  // It has the depth and the right of a Job's topic, so that no filter needs more rights than in older releases.
+  topicFamily("namespaces/+/boardjobs/+/runs", "batch", "jobs"),
   topicFamily("namespaces/+/events", "", "events"),
   topicFamily("history", "", "nodes"),
   topicFamily("namespaces/+/history", "", "events"),

@@ -14,6 +14,7 @@ export type TelemetryTopic =
   | { readonly about: "pod"; readonly namespace: string; readonly name: string }
   | { readonly about: "workload"; readonly namespace: string; readonly resource: string; readonly name: string }
   | { readonly about: "claim"; readonly namespace: string; readonly name: string }
+  | { readonly about: "boardJob"; readonly namespace: string; readonly name: string }
   | { readonly about: "event"; readonly namespace: string }
   | { readonly about: "history"; readonly namespace?: string | undefined }
   | { readonly about: "attention"; readonly id: string };
@@ -45,6 +46,8 @@ function topicPathOf(topic: TelemetryTopic): string {
       return `namespaces/${topic.namespace}/workloads/${topic.resource}/${topic.name}`;
     case "claim":
       return `namespaces/${topic.namespace}/claims/${topic.name}`;
+    case "boardJob":
+      return `namespaces/${topic.namespace}/boardjobs/${topic.name}/runs`;
     case "event":
       return `namespaces/${topic.namespace}/events`;
     case "history":
@@ -77,6 +80,7 @@ export function parseTelemetryTopic(fleet: string, text: string): TelemetryTopic
   if (third === "workloads") {
     return fifth === undefined ? undefined : { about: "workload", namespace, resource: fourth, name: fifth };
   }
+  if (third === "boardjobs" && fifth === "runs") return { about: "boardJob", namespace, name: fourth };
   if (fifth !== undefined) return undefined;
   if (third === "pods") return { about: "pod", namespace, name: fourth };
   return third === "claims" ? { about: "claim", namespace, name: fourth } : undefined;

@@ -21,6 +21,7 @@ const workloadKinds: readonly string[] = ["CronJob", "DaemonSet", "Deployment", 
 
 /** Returns the page as a URL fragment. A workload's page is preferred to that of its pod, which may soon be replaced. */
 export function findProblemPage({ kind = "", namespace, name, application, node, command }: Attention): string {
+  if (kind === "BoardJob") return `#/board-jobs/${namespace}/${name}`;
   const ofKind = pagesOfKinds.get(kind);
   if (ofKind !== undefined) return ofKind;
   if (application !== undefined) return `#/workloads/${namespace}/${application.resource}/${application.name}`;

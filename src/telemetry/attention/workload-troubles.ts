@@ -81,10 +81,11 @@ export function skippedRunsTrouble(application: Application): Trouble | undefine
   if (skippedRuns?.because === undefined) return undefined;
   const { count, because } = skippedRuns;
   const command = `bramble describe -n ${namespace} cronjob ${name}`;
+  const hint = /offline|no board/.test(because) ? " A BoardJob would also run on a board that is cut off." : "";
   const advice =
     because === unknownDateCause
       ? "The fleet does not know the date. On each voter, run: timedatectl set-ntp true. Without a time server, run: date -s 'YYYY-MM-DD hh:mm:ss'."
-      : `${count} so far, because ${toOneLine(because, 200)}. They are not made up for. The schedule goes on when the wait ends: ${command}`;
+      : `${count} so far, because ${toOneLine(because, 200)}. They are not made up for.${hint} The schedule goes on when the wait ends: ${command}`;
   return {
     severity: "warning",
     title: `Runs of ${formatApplication(application)} are skipped`,

@@ -9,6 +9,7 @@ import { buildProgram } from "../../../src/cli/program.ts";
 import { runCli } from "../../../src/cli/run-cli.ts";
 import { buildStandaloneProgram } from "../../../src/cli/standalone-commands.ts";
 import { commandSets } from "../../../src/daemon/lists/commands.ts";
+import { kindCommands } from "../../../src/daemon/lists/kind-commands.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
 
 type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (all: infer All) => void
@@ -93,12 +94,12 @@ const idleContext: ProcessContext = {
 
 /** The command itself, to look at its words; what they do cannot be done. */
 export function programOfBramble(): Command {
-  return buildProgram(noActions, withEscapedOutput(idleContext), commandSets);
+  return buildProgram(noActions, withEscapedOutput(idleContext), commandSets, kindCommands);
 }
 
 /** The program that runs `word` without the other commands, if there is one. */
-export function standaloneProgramOf(word: string): Command | undefined {
-  return buildStandaloneProgram(word, noActions, withEscapedOutput(idleContext));
+export function standaloneProgramOf(word: string): Promise<Command | undefined> {
+  return buildStandaloneProgram(word, noActions, withEscapedOutput(idleContext), async () => kindCommands);
 }
 
 /** `words` are the arguments, or a line of them without quotes. */
@@ -139,7 +140,7 @@ export async function brambleCommand(
         said.err += text;
       },
     },
-    async () => commandSets,
+    { loadSets: async () => commandSets, loadKinds: async () => kindCommands },
   );
   return { code, ...said };
 }

@@ -3,7 +3,7 @@ import type { Node } from "../../../api/kinds/node.ts";
 import { resolvePercent } from "../../../api/meta/int-or-string.ts";
 import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
 import { formatBoardNames } from "../../../lib/board-names.ts";
-import { approvedAnnotation, pausedAnnotation } from "../../rollouts/contract/annotations.ts";
+import { pausedAnnotation } from "../../rollouts/contract/annotations.ts";
 import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
 import { stageWaitSeconds } from "../../rollouts/contract/stages/stages.ts";
 import type { RolloutSettings } from "../../rollouts/contract/stages/terms.ts";
@@ -136,7 +136,7 @@ function describe(stage: string, { reason, members }: Obstacle): string {
   const names = formatBoardNames(members);
   switch (reason) {
     case "barred":
-      return `the stage ${stage} needs an approval: set the annotation ${approvedAnnotation} to status.approval`;
+      return `the stage ${stage} waits for \`bramble rollout approve\``;
     case "failed":
       return `it has failed on ${names} in the stage ${stage}, so no further board gets it; a changed template begins again`;
     case "unproved":

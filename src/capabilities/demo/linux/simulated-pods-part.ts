@@ -3,6 +3,7 @@
 import {
   agentExtensionList,
   claimDriverService,
+  jobsMarkFeed,
   nameResolutionFeed,
   podsService,
   streamServersList,
@@ -58,6 +59,7 @@ export function simulatedPodsPart(
       streams: streamServersList,
       nameResolution: nameResolutionFeed,
       unreachable: unreachableFeed,
+      jobsMark: jobsMarkFeed,
     },
     gives: { pods: podsService },
     async start(context) {
@@ -98,10 +100,12 @@ export function simulatedPodsPart(
           volumes: services.volumeUse,
           usage: () => usage.read(),
           podCount,
+          jobsMark: () => services.jobsMark.value,
           intervalMs: board.telemetry.telemetryIntervalMs,
         },
         stopping.signal,
       );
+      services.jobsMark.subscribe(() => measuring.onNews());
       isConnected.subscribe((connected) => connected && measuring.onHomeFound());
       return {
         pods: agent,

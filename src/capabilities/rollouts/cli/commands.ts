@@ -10,6 +10,7 @@ import {
 } from "../../../cli/board-choice.ts";
 import type { CommandSet } from "../../../cli/command-set.ts";
 import { type ApplicationCommands, parseApplications, yesOption } from "../../../cli/objects/application-words.ts";
+import type { KindCommands } from "../../../cli/objects/kind-commands.ts";
 import { type Flags, namespacedCommand, type Open, sessionOpener } from "../../../cli/objects/object-options.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { optionalDuration, parseWholeNumber } from "../../../cli/objects/object-values.ts";
@@ -23,19 +24,24 @@ import { showRolloutStatus, showStatusOfWorkloads } from "./rollout-status.ts";
 import { approveStages, restartRollout, setPaused, undoRollout } from "./steer-rollout.ts";
 import { addValuesCommands } from "./values/values-commands.ts";
 
-export function rolloutCommands(applications: ApplicationCommands): CommandSet {
+export function rolloutCommands(applications: ApplicationCommands, kinds: readonly KindCommands[]): CommandSet {
   return {
     readerRoles: { rolloutpolicies: "bramble:rollout-policy-reader" },
     extend: (actions, io) => ({
       commands: {
-        afterAnnotate: (program) => addRolloutCommands(program, sessionOpener(actions, io), applications),
+        afterAnnotate: (program) => addRolloutCommands(program, sessionOpener(actions, io), applications, kinds),
         afterResume: (program) => addValuesCommands(program, sessionOpener(withNamespaceFallback(actions), io)),
       },
     }),
   };
 }
 
-function addRolloutCommands(program: Command, open: Open, applications: ApplicationCommands): void {
+function addRolloutCommands(
+  program: Command,
+  open: Open,
+  applications: ApplicationCommands,
+  kinds: readonly KindCommands[],
+): void {
   const rollout = program.command("rollout").description("follow, steer or undo a workload's rollout");
   namespacedCommand(
     rollout
@@ -57,7 +63,7 @@ function addRolloutCommands(program: Command, open: Open, applications: Applicat
       const session = await open(flags);
       const options = { watch: flags.watch, timeoutMs: flags.timeout };
       const named = parseApplications(session, words, flags);
-      if (named === undefined) return showRolloutStatus(session, words, options);
+      if (named === undefined) return showRolloutStatus(session, words, options, kinds);
       return showStatusOfWorkloads(session, await applications.listWorkloads(named), options);
     });
   namespacedCommand(rollout.command("restart").description("replace all pods, with the same template"))
@@ -97,11 +103,16 @@ function addRolloutCommands(program: Command, open: Open, applications: Applicat
       if (flags.toRevision !== 0) throw new UsageError("--to-revision is for one workload, as in `deployment/web`");
       return applications.undo(named);
     });
-  addSteeringCommands(rollout, open, applications);
+  addSteeringCommands(rollout, open, applications, kinds);
   addPinCommands(rollout, open, applications);
 }
 
-function addSteeringCommands(rollout: Command, open: Open, applications: ApplicationCommands): void {
+function addSteeringCommands(
+  rollout: Command,
+  open: Open,
+  applications: ApplicationCommands,
+  kinds: readonly KindCommands[],
+): void {
   const nameWorkloads = async (words: readonly string[], flags: Flags): Promise<readonly NamedWorkload[]> => {
     const session = await open(flags);
     const named = parseApplications(session, words, flags);
@@ -110,13 +121,13 @@ function addSteeringCommands(rollout: Command, open: Open, applications: Applica
   };
   namespacedCommand(rollout.command("approve").description("start the stage that is waiting for approval"))
     .argument("<object...>", "as in daemonset/web or app/notes")
-    .action(async (words: string[], flags: Flags) => approveStages(await nameWorkloads(words, flags)));
+    .action(async (words: string[], flags: Flags) => approveStages(await nameWorkloads(words, flags), kinds));
   namespacedCommand(
     rollout.command("pause").description("keep a workload's pods as they are while its template changes"),
   )
     .argument("<object...>", "as in deployment/web or app/notes")
     .action(async (words: string[], flags: Flags) => {
-      for (const workload of await nameWorkloads(words, flags)) await setPaused(workload, true);
+      for (const workload of await nameWorkloads(words, flags)) await setPaused(workload, true, kinds);
     });
   addBoardChoiceOptions(
     namespacedCommand(rollout.command("resume").description("let a paused workload roll out its changes")),
@@ -126,7 +137,7 @@ function addSteeringCommands(rollout: Command, open: Open, applications: Applica
     .action(async (words: string[], flags: Flags & OverrideFlags) => {
       requireOverrideForBoards(flags);
       const workloads = await nameWorkloads(words, flags);
-      for (const workload of workloads) await setPaused(workload, false);
+      for (const workload of workloads) await setPaused(workload, false, kinds);
       if (flags.evenIfBusy) await overrideBusyPods(workloads, flags);
     });
 }

@@ -4,6 +4,7 @@ import { ApiError } from "../../../api/api-error.ts";
 import { readRevisions } from "../../../api/requests/read-revisions.ts";
 import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
+import { findKindCommands, type KindCommands } from "../../../cli/objects/kind-commands.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import { type PlainObject, parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
@@ -40,11 +41,13 @@ export async function showRolloutStatus(
   session: ObjectSession,
   words: readonly string[],
   { watch, timeoutMs }: { readonly watch: boolean; readonly timeoutMs: number },
+  kinds: readonly KindCommands[] = [],
 ): Promise<void> {
   const target = parseTarget(session.kinds, words);
   requireRollout(target);
   const { kind, name } = target;
-  const showProgress = createProgressPrinter(session, target, watch);
+  const verbs = await findKindCommands(kinds, kind)?.load();
+  const showProgress = verbs?.followRollout(session) ?? createProgressPrinter(session, target, watch);
   let workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
   const reminder = remindOfOldPins(readBoardPins(workload), session.io.nowMs());
   if (reminder !== undefined) session.io.err(`Note: ${reminder}\n`);

@@ -1,6 +1,7 @@
 import { formatTime } from "../../../api/meta/time.ts";
 import { restoreRevision } from "../../../api/requests/restore-revision.ts";
 import { revisionResource } from "../../../api/rules/workload-revisions.ts";
+import { findKindCommands, type KindCommands } from "../../../cli/objects/kind-commands.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
 import { parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
@@ -26,24 +27,34 @@ export async function restartRollout(session: ObjectSession, words: readonly str
 }
 
 /** Pauses or resumes a workload. A paused workload keeps its pods even if its template changes. */
-export async function setPaused({ session, words }: NamedWorkload, isPaused: boolean): Promise<void> {
+export async function setPaused(
+  { session, words }: NamedWorkload,
+  isPaused: boolean,
+  kinds: readonly KindCommands[],
+): Promise<void> {
   const target = parseTarget(session.kinds, words);
   const { group, plural, singular } = target.kind;
-  if (group !== "apps" || revisionResource(plural) === undefined)
+  const isWorkload = group === "apps" && revisionResource(plural) !== undefined;
+  if (!isWorkload && findKindCommands(kinds, target.kind) === undefined)
     throw new UsageError(`a ${singular} cannot be paused or resumed: use a deployment, daemonset or statefulset`);
   await mergePatch(session, target, pausePatch(plural, isPaused));
   session.io.out(`${formatObjectName(target.kind, target.name)} ${isPaused ? "paused" : "resumed"}\n`);
 }
 
 /** Approves the waiting stage of each workload that has one. Throws `UsageError` if none has. */
-export async function approveStages(workloads: readonly NamedWorkload[]): Promise<void> {
+export async function approveStages(
+  workloads: readonly NamedWorkload[],
+  kinds: readonly KindCommands[],
+): Promise<void> {
   const refusals: string[] = [];
   for (const { session, words } of workloads) {
     const target = parseTarget(session.kinds, words);
     requireRollout(target);
     const shown = formatObjectName(target.kind, target.name);
     const workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
-    const { approval, message } = (await readRolloutStatus(session.request, workload)) ?? {};
+    const verbs = await findKindCommands(kinds, target.kind)?.load();
+    const { approval, message } =
+      verbs?.readApproval(workload) ?? (await readRolloutStatus(session.request, workload)) ?? {};
     if (approval === undefined) {
       refusals.push(`no stage of ${shown} waits for approval${message ? `: ${toOneLine(message)}` : ""}`);
       continue;

@@ -1,4 +1,5 @@
 /** Sends the object that a `create` command has built to the fleet. */
+import type { Command } from "commander";
 import type { CliContext } from "../../cli-actions.ts";
 import type { Open, PlaceFlags } from "../object-options.ts";
 import { type OutputForm, printOutcome } from "../output-form.ts";
@@ -14,9 +15,17 @@ export interface CreateFlags extends PlaceFlags {
 export interface Draft {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly metadata?: { readonly labels?: Readonly<Record<string, string>> };
+  readonly metadata?: Partial<Record<"labels" | "annotations", Readonly<Record<string, string>>>>;
   readonly [field: string]: unknown;
 }
+
+/** Adds a subcommand that creates the object which `build` returns for a name and the options. */
+export type AddKind = <Own>(
+  parent: Command,
+  word: string,
+  description: string,
+  build: (flags: Own, name: string, rest: readonly string[]) => Promise<Draft>,
+) => Command;
 
 const clusterKinds = ["Namespace", "ClusterRoleBinding"];
 

@@ -1,27 +1,26 @@
 /** Registers `bramble create` and `bramble expose`, which have the options of kubectl's commands. */
+
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { CliContext } from "../../cli-actions.ts";
 import { refuseCommand } from "../../mistyped-commands.ts";
 import { portParser } from "../../option-values.ts";
+import type { KindCommands } from "../kind-commands.ts";
 import { type Flags, namespacedCommand, type Open, outputOption } from "../object-options.ts";
 import { collectValues, parseWholeNumber } from "../object-values.ts";
-import type { CreateFlags, Draft } from "./create-object.ts";
+import type { AddKind, CreateFlags } from "./create-object.ts";
 import type { RegistryFlags, TlsFlags } from "./data-objects.ts";
 import type { ExposeFlags } from "./expose-command.ts";
 import type { DeploymentFlags, IngressFlags } from "./other-objects.ts";
 
-/** Adds a subcommand that creates the object which `build` returns for a name and the options. */
-type AddKind = <Own>(
-  parent: Command,
-  word: string,
-  description: string,
-  build: (flags: Own, name: string, rest: readonly string[]) => Promise<Draft>,
-) => Command;
-
 const loadData = () => import("./data-objects.ts");
 const loadOthers = () => import("./other-objects.ts");
 
-export function addCreatingCommands(program: Command, open: Open, io: CliContext): void {
+export function addCreatingCommands(
+  program: Command,
+  open: Open,
+  io: CliContext,
+  kinds: readonly KindCommands[],
+): void {
   const create = program.command("create").description("create an object without a manifest");
   create.on("command:*", ([word = ""]: string[]) => refuseCommand(create, word));
   const addKind: AddKind = (parent, word, description, build) =>
@@ -35,6 +34,7 @@ export function addCreatingCommands(program: Command, open: Open, io: CliContext
       });
   addDataCommands(create, addKind, io);
   addApplicationCommands(create, addKind);
+  for (const kind of kinds) kind.addCreateCommand(create, addKind, open);
   addAccountCommands(create, addKind);
   namespacedCommand(create.command("job").description("run a CronJob now"))
     .argument("<name>", "name of the new Job")

@@ -83,7 +83,7 @@ function buildSiteTrouble({ site, sinceMs }: Absence): TroubleEntry {
   const trouble: Trouble = {
     severity: "warning",
     title: `The site ${site.name} is away`,
-    advice: `Check its uplink and power. While its boards (${formatBoardNames(nodes)}) have power, their pods keep running; copies and backups wait. See what it can do alone: ${command}`,
+    advice: `Check its uplink and power. While its boards (${formatBoardNames(nodes)}) have power, their pods and BoardJobs keep running; CronJobs, copies and backups wait. See what it can do alone: ${command}`,
     command,
     kind: "Site",
     name: site.name,

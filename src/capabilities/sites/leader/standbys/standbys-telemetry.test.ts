@@ -18,6 +18,7 @@ it("a workload that lacks a standby for five minutes needs attention, unless a b
     informers,
     boards,
     follow: (resource) => informers.for(resource).cache,
+    republish() {},
   });
   const ended = new AbortController();
   const following = informers.run(ended.signal);

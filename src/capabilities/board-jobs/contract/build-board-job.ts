@@ -1,0 +1,62 @@
+/** Builds the BoardJob that `bramble create boardjob` and the dashboard's form ask for. */
+import type { LabelRequirement } from "../../../api/selectors/label-selector.ts";
+import { policyAnnotation } from "../../rollouts/contract/annotations.ts";
+import { hostnameLabel } from "../../rollouts/contract/values/variant.ts";
+
+export interface BoardJobInput {
+  readonly name: string;
+  readonly image: string;
+  /** Empty for the image's own. */
+  readonly command: readonly string[];
+  readonly env: readonly { readonly name: string; readonly value: string }[];
+  /** Names and a selector add up. Without both, the job runs on all boards. */
+  readonly boards: readonly string[];
+  readonly selector: readonly LabelRequirement[];
+  readonly schedule?: string | undefined;
+  readonly timeZone?: string | undefined;
+  readonly startingDeadlineSeconds?: number | undefined;
+  readonly activeDeadlineSeconds?: number | undefined;
+  readonly rolloutPolicy?: string | undefined;
+}
+
+/** Returns a manifest without a namespace. The API validates it. */
+export function buildBoardJob(input: BoardJobInput) {
+  const { name, image, command, env, schedule, timeZone, rolloutPolicy } = input;
+  const { startingDeadlineSeconds, activeDeadlineSeconds } = input;
+  const container = { name: "run", image, ...(command.length > 0 && { command }), ...(env.length > 0 && { env }) };
+  const { nodeSelector, affinity } = placeOnBoards(input);
+  return {
+    apiVersion: "bramble.io/v1",
+    kind: "BoardJob",
+    metadata: { name, ...(rolloutPolicy !== undefined && { annotations: { [policyAnnotation]: rolloutPolicy } }) },
+    spec: {
+      ...(nodeSelector && { nodeSelector }),
+      ...(schedule !== undefined && { schedule }),
+      ...(timeZone !== undefined && { timeZone }),
+      ...(startingDeadlineSeconds !== undefined && { startingDeadlineSeconds }),
+      ...(activeDeadlineSeconds !== undefined && { activeDeadlineSeconds }),
+      template: { spec: { restartPolicy: "Never", containers: [container], ...(affinity && { affinity }) } },
+    },
+  };
+}
+
+/** Prefers the job's own selector, whose change is no new version. That can neither unite two choices nor compare numbers. */
+function placeOnBoards({ boards, selector }: BoardJobInput): { nodeSelector?: object; affinity?: object } {
+  const named: LabelRequirement[] = boards.length === 0 ? [] : [{ key: hostnameLabel, operator: "In", values: boards }];
+  const terms = [named, selector].filter((term) => term.length > 0);
+  const [term, ...others] = terms;
+  if (term === undefined) return {};
+  if (others.length > 0 || term.some(({ operator }) => operator === "Gt" || operator === "Lt")) {
+    const nodeSelectorTerms = terms.map((each) => ({ matchExpressions: each.map(toExpression) }));
+    return { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } } };
+  }
+  const matchLabels = Object.fromEntries(
+    term.flatMap(({ key, operator, values }) => (operator === "In" && values.length === 1 ? [[key, values[0]]] : [])),
+  );
+  const isPlain = Object.keys(matchLabels).length === term.length;
+  return { nodeSelector: isPlain ? { matchLabels } : { matchExpressions: term.map(toExpression) } };
+}
+
+function toExpression({ key, operator, values }: LabelRequirement): object {
+  return { key, operator, ...(values.length > 0 && { values }) };
+}

@@ -1,0 +1,35 @@
+/** How a capability gives the commands for objects a kind of job of its own. See `daemon/lists/kind-commands.ts`. */
+import type { Command } from "commander";
+import type { AddKind } from "./create/create-object.ts";
+import type { GetFlags } from "./get-command.ts";
+import type { HistoryFlags } from "./log-history.ts";
+import type { Open } from "./object-options.ts";
+import type { ObjectSession } from "./object-session.ts";
+import type { PlainObject } from "./plain-object.ts";
+import type { ServedKind } from "./served-kinds.ts";
+
+/** Everyday commands load this value, so the code behind it is loaded on demand. The kind has `spec.suspend`. */
+export interface KindCommands {
+  /** In the group `bramble.io`. */
+  readonly plural: string;
+  /** The word for which `bramble get` shows the objects' results, unless the fleet has a kind of that name. */
+  readonly resultsWord: string;
+  addCreateCommand(create: Command, addKind: AddKind, open: Open): void;
+  load(): Promise<KindVerbs>;
+}
+
+export interface KindVerbs {
+  /** Without names, shows those of all objects. */
+  showResults(session: ObjectSession, names: readonly string[], flags: GetFlags): Promise<void>;
+  /** Returns the text for `bramble describe`, without the events. */
+  describe(session: ObjectSession, object: PlainObject): Promise<string>;
+  printLogs(session: ObjectSession, name: string, flags: HistoryFlags): Promise<void>;
+  /** Returns a function that prints the news of `bramble rollout status`. It returns true at the end, or throws for a bad one. */
+  followRollout(session: ObjectSession): (object: PlainObject) => Promise<boolean>;
+  /** `approval` is the value that approves the stage that waits. */
+  readApproval(object: PlainObject): { readonly approval?: string | undefined; readonly message?: string | undefined };
+}
+
+export function findKindCommands(all: readonly KindCommands[], kind: ServedKind | undefined): KindCommands | undefined {
+  return kind?.group === "bramble.io" ? all.find(({ plural }) => plural === kind.plural) : undefined;
+}
