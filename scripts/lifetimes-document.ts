@@ -60,5 +60,6 @@ function formatDuration(ms: number): string {
 function formatSize(bytes: number): string {
   if (bytes % 1e9 === 0) return `${bytes / 1e9} GB`;
   if (bytes % 1e6 === 0) return `${bytes / 1e6} MB`;
+  if (bytes % 1e3 === 0) return `${bytes / 1e3} kB`;
   return bytes >= 2 ** 20 ? `${bytes / 2 ** 20} MiB` : `${bytes / 2 ** 10} KiB`;
 }
