@@ -6,6 +6,7 @@ import { label } from "../../../agent/pod/observed-pod.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { seededRandom } from "../../../lib/random.ts";
+import { podLinkName } from "../../../network/render/pod-link.ts";
 import { handedReportsSchema } from "../contract/handed-reports.ts";
 import { jobReportSchema } from "../contract/run.ts";
 import { type BoardJobsExtension, boardJobsExtension } from "./agent-extension.ts";
@@ -138,6 +139,23 @@ it("stops a run at its time limit, and one whose job is deleted", async () => {
   board.board.voter.remove("BoardJob default/water", "Pod default/water:run");
   await board.advanceUntil("the pod is gone", () => board.containers().length === 0);
   expect(board.handIn().jobs).toEqual([]);
+});
+
+it("gives runs that go on together a network interface each", async () => {
+  const board = await startBoard();
+  const since = formatTime(board.clock.now());
+  const order = { revision: 1, version: "v", since, startingDeadlineSeconds: 3_600, activeDeadlineSeconds: 300 };
+  const pod = { restartPolicy: "Never", containers: [{ name: "main", image: "busybox:test" }] };
+  for (let index = 1; index < 17; index += 1) {
+    const metadata = { name: `job-${index}`, namespace: "default" };
+    board.board.voter.put(
+      { apiVersion: "bramble.io/v1", kind: "BoardJob", metadata: { ...metadata, uid: metadata.name }, spec: order },
+      { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, name: `${metadata.name}:run` }, spec: pod },
+    );
+  }
+  const listUids = () => new Set(board.running().map(({ labels }) => labels[label.uid] ?? ""));
+  await board.advanceUntil("all runs have begun", () => listUids().size === 17);
+  expect(new Set(Array.from(listUids(), podLinkName)).size).toBe(17);
 });
 
 it("reads the schedule in its own zone, and names a missing image long before the run", async () => {

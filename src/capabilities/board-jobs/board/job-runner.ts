@@ -180,7 +180,7 @@ export class JobRunner {
     const { node, clock, random, slice } = this.podContext;
     const run = findRunning(begun);
     if (run === undefined) return;
-    const pod = makeRunPod(model, metadata.name, run, node, `${process}-${random.below(2 ** 32).toString(16)}`);
+    const pod = makeRunPod(model, metadata.name, run, node, `${random.below(2 ** 32).toString(16)}-${process}`);
     this.#record = begun;
     this.#current = { pod, bootId: host.board.facts.bootId, limitMs: spec.activeDeadlineSeconds * 1_000 };
     this.#isRunOnDisk = false;
