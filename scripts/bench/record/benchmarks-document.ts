@@ -178,6 +178,7 @@ function workingTable(figures: Figures): string {
   const rows = {
     "working board, a day": "written in a day",
     "working board, a run": "written by one run of the CronJob",
+    "working board, a run of a BoardJob": "the same as a BoardJob",
     "its voter, a day": "written by the voter in a day",
     "between runs": "memory of the whole board",
     "during a run": "the same during a run, at most",
