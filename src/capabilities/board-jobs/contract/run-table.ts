@@ -50,7 +50,7 @@ export function buildRunTable({ metadata, status }: BoardJob, sources: TableSour
   return { namespace, name, boards: boards.sort((one, other) => (one.board < other.board ? -1 : 1)) };
 }
 
-function withoutLogs(report: JobReport): JobReport {
+export function withoutLogs(report: JobReport): JobReport {
   return { ...report, runs: report.runs.map(({ log: _, ...run }) => run) };
 }
 

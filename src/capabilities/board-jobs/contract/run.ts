@@ -10,6 +10,7 @@ import { lifetimes } from "../../../lib/lifetimes.ts";
 const outcomes = ["Running", "Succeeded", "Failed", "TimedOut", "Interrupted", "Missed"] as const;
 export type Outcome = (typeof outcomes)[number];
 
+export const reportedRunsMax = lifetimes.boardJobRuns.countMax + 2;
 export const messageLengthMax = 300;
 const message = z.string().max(messageLengthMax).optional();
 const count = z.int().nonnegative();
@@ -52,6 +53,6 @@ export const jobReportSchema = z.object({
   /** All runs since the board first had the job, also those that have left `runs`. */
   totals: z.object({ succeeded: count, failed: count, missed: count }),
   /** The newest runs, and the newest one that did not succeed. The oldest comes first. */
-  runs: z.array(runSchema).max(lifetimes.boardJobRuns.countMax + 2),
+  runs: z.array(runSchema).max(reportedRunsMax),
 });
 export type JobReport = z.infer<typeof jobReportSchema>;

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { silentLogger } from "../../../lib/logger.ts";
 import type { BoardStream, BoardStreams } from "../../../protocol/board-stream.ts";
 import { ReportBook } from "../board/report-book.ts";
-import type { JobReport, Run } from "../contract/run.ts";
+import { type JobReport, jobReportSchema, type Run } from "../contract/run.ts";
 import { FleetReports } from "./fleet-reports.ts";
 
 const totals = { succeeded: 0, failed: 0, missed: 0 };
@@ -11,7 +11,7 @@ const reportOf = (...runs: Run[]): JobReport => ({ revision: 1, totals, runs });
 
 /** A voter whose boards answer from real books. */
 function openVoter() {
-  const books = new Map<string, ReportBook>();
+  const books = new Map<string, Pick<ReportBook, "handIn" | "mark" | "update">>();
   const link = { isUp: true, answers: [] as string[], open: 0, openMax: 0 };
   const streams: BoardStreams = {
     async open(board, request) {
@@ -39,7 +39,15 @@ function openVoter() {
     book.update(new Map([["job", report]]));
     reports.markHeard(board, book.mark ?? "");
   };
-  return { books, link, reports, announce };
+  /** One measurement of b1, whose board has these reports. */
+  const measure = async (all: Record<string, JobReport>) => {
+    const book = books.get("b1") ?? new ReportBook("first");
+    books.set("b1", book);
+    book.update(new Map(Object.entries(all)));
+    reports.markHeard("b1", book.mark ?? "");
+    await new Promise(setImmediate);
+  };
+  return { books, link, reports, announce, measure };
 }
 
 it("gets each log once, catches up after an outage, and begins anew when the board restarts", async () => {
@@ -70,4 +78,37 @@ it("asks 300 boards a few at a time, and none that has nothing new", async () =>
   for (const board of boards) announce(board, reportOf(runOf(1)));
   await new Promise(setImmediate);
   expect([link.answers.length, link.openMax]).toEqual([300, 16]);
+});
+
+const longRuns = () => [1, 2, 3, 4].map((number) => ({ ...runOf(number), log: "x".repeat(2_000) }));
+const manyJobs = (count: number) =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [`job${index}`, reportOf(...longRuns())]));
+
+it("gets all logs of a board with many jobs in several answers, also while they change", async () => {
+  const { link, reports, measure } = openVoter();
+  const all = manyJobs(100);
+  await measure(all);
+  for (const uid of ["job0", "job99"]) all[uid] = reportOf(...(all[uid]?.runs ?? []), runOf(5));
+  for (let turn = 0; turn < 5; turn += 1) await measure(all);
+  expect(Object.keys(all).map((uid) => reports.reportOf("b1", uid))).toEqual(Object.values(all));
+  expect(link.answers.length).toBe(4);
+});
+
+it("gets the runs of a job again that has left a board and returns", async () => {
+  const { reports, measure } = openVoter();
+  const all = { other: reportOf(), job: reportOf(runOf(1)) };
+  await measure(all);
+  await measure({ other: all.other });
+  await measure({ ...all, job: { ...all.job } });
+  expect(reports.reportOf("b1", "job")).toEqual(all.job);
+});
+
+it("lets no report spoil the others or the table, and holds a bounded amount of one board", async () => {
+  const { reports, measure } = openVoter();
+  const tooMany = reportOf(...Array.from({ length: 50 }, (_, index) => runOf(index)));
+  const all = { bad: { ...reportOf(), nextMs: 9e15 }, tooMany, ...manyJobs(200) };
+  for (let turn = 0; turn < 8; turn += 1) await measure(all);
+  const held = Object.keys(all).flatMap((uid) => reports.reportOf("b1", uid) ?? []);
+  expect([held.length, held.every((report) => jobReportSchema.safeParse(report).success)]).toEqual([201, true]);
+  expect(JSON.stringify(held).length).toBeLessThan(1_100_000);
 });

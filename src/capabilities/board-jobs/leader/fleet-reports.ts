@@ -6,12 +6,15 @@ import { jsonAs } from "../../../lib/parse-json.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import type { BoardStreams } from "../../../protocol/board-stream.ts";
 import { type ChangedReport, handedReportsSchema } from "../contract/handed-reports.ts";
-import type { JobReport } from "../contract/run.ts";
-import type { HeldReports } from "../contract/run-table.ts";
+import { type JobReport, reportedRunsMax } from "../contract/run.ts";
+import { type HeldReports, withoutLogs } from "../contract/run-table.ts";
 
 /** All boards may end a run in the same second, and logs and commands need streams too. */
 const questionsAtOnceMax = 16;
 const answerMsMax = 30_000;
+/** What a voter holds of one board, whose answers would otherwise add up. */
+const jobsMax = 1_000;
+const allLogsLengthMax = 1_000_000;
 
 interface BoardReports {
   readonly mark: string;
@@ -71,12 +74,17 @@ export class FleetReports implements HeldReports {
     const answer = await queryBoard(this.#streams, board, request, { signal: this.#signal, answerMsMax });
     const handed = jsonAs(handedReportsSchema, answer);
     if (handed === undefined) throw new Error("its answer is unreadable");
-    const reports = handed.jobs.flatMap(({ uid, report }) => {
+    const reports = new Map<string, JobReport>();
+    let logsLength = 0;
+    for (const { uid, report } of handed.jobs.slice(0, jobsMax)) {
       const before = held?.reports.get(uid);
-      const merged = report === undefined ? before : mergeReport(report, before);
-      return merged === undefined ? [] : [[uid, merged] as const];
-    });
-    this.#replace(board, { mark: handed.mark, reports: new Map(reports) });
+      const merged = report === undefined ? before : report && mergeReport(report, before);
+      if (!merged) continue;
+      const ownLength = merged.runs.reduce((sum, { log = "" }) => sum + log.length, 0);
+      logsLength += ownLength;
+      reports.set(uid, ownLength > 0 && logsLength > allLogsLengthMax ? withoutLogs(merged) : merged);
+    }
+    this.#replace(board, { mark: handed.mark, reports });
   }
 
   #replace(board: string, next: BoardReports | undefined): void {
@@ -92,5 +100,5 @@ function mergeReport(changed: ChangedReport, before: JobReport | undefined): Job
   const runs = changed.runs.flatMap((run) =>
     typeof run === "number" ? (before?.runs.find(({ number }) => number === run) ?? []) : run,
   );
-  return { ...changed, runs };
+  return { ...changed, runs: runs.slice(-reportedRunsMax) };
 }
