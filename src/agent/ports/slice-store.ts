@@ -12,6 +12,7 @@ export interface FleetStore {
 
 /** Stores the board's own data beside its slice: the last good pods of DaemonSets. It may contain Secrets. */
 export interface SavedStore {
+  /** A damaged object has only its kind and its name, so that it is not taken for one that never existed. */
   loadSaved(): Promise<readonly SliceObject[]>;
   /** Stores and removes objects atomically, and resolves once the change is on disk. */
   changeSaved(upserts: readonly SliceObject[], removes: readonly string[]): Promise<void>;

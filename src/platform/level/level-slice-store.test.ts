@@ -76,6 +76,18 @@ describe("LevelSliceStore", () => {
     await again.close();
   });
 
+  it("names a record of the board's own that it cannot read", async () => {
+    const directory = await makeDirectory();
+    const store = await LevelSliceStore.open(directory, cipher, silentLogger);
+    await store.changeSaved([pod("a")], []);
+    await store.close();
+    const again = await LevelSliceStore.open(directory, boardCipher("another key"), silentLogger);
+    expect((await again.loadSaved()).map((object) => [sliceKey(object), object["spec"]])).toEqual([
+      [sliceKey(pod("a")), undefined],
+    ]);
+    await again.close();
+  });
+
   it("keeps what was told of the fleet apart from the slice, and writes it with whatever comes next", async () => {
     const directory = await makeDirectory();
     const store = await LevelSliceStore.open(directory, cipher, silentLogger);

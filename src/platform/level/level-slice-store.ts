@@ -13,7 +13,7 @@ import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 import type { FleetChange } from "../../protocol/fleet-part.ts";
 import { compactRange, isDamaged, leastOpenFiles, openLevel, repairLevel } from "./open-level.ts";
 import type { SecretCipher, SlicePart } from "./slice-record.ts";
-import { decodeRecord, encodeRecord, isPodProgress, recordKey, recordRange } from "./slice-record.ts";
+import { decodeRecord, describeDamaged, encodeRecord, isPodProgress, recordKey, recordRange } from "./slice-record.ts";
 
 const settings = { compression: false, writeBufferSize: 256 << 10, cacheSize: 256 << 10, maxOpenFiles: leastOpenFiles };
 /** This key exists once the board has received a slice, even an empty one. */
@@ -66,7 +66,7 @@ export class LevelSliceStore implements SliceStore {
   }
 
   async loadSaved(): Promise<readonly SliceObject[]> {
-    return this.#decode(await this.#readRecords("kept"));
+    return this.#decode(await this.#readRecords("kept"), describeDamaged);
   }
 
   changeSaved(upserts: readonly SliceObject[], removes: readonly string[]): Promise<void> {
@@ -131,12 +131,13 @@ export class LevelSliceStore implements SliceStore {
     }
   }
 
-  #decode(records: ReadonlyMap<string, string>): readonly SliceObject[] {
+  #decode(records: ReadonlyMap<string, string>, standIn?: (key: string) => SliceObject): readonly SliceObject[] {
     const objects: SliceObject[] = [];
     for (const [key, record] of records) {
       const object = decodeRecord(key, record, this.#cipher);
-      if (object !== undefined) objects.push(object);
-      else this.#logger.error("ignoring a damaged object in the board's desired state", { key });
+      if (object === undefined) this.#logger.error("ignoring a damaged object in the board's desired state", { key });
+      const kept = object ?? standIn?.(key);
+      if (kept !== undefined) objects.push(kept);
     }
     return objects;
   }

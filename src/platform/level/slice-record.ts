@@ -41,6 +41,12 @@ export function decodeRecord(key: string, record: string, cipher: SecretCipher):
   return text === undefined ? undefined : apiObject.safeParse(JSON.parse(text)).data;
 }
 
+/** Returns what the database key says about an object whose record is corrupt. */
+export function describeDamaged(key: string): SliceObject {
+  const [, kind = "", namespace = "", name = ""] = /^\w+\/(\S+) ([^/]*)\/(.*)$/.exec(key) ?? [];
+  return { apiVersion: "", kind, metadata: { name, ...(namespace !== "" && { namespace }), resourceVersion: "" } };
+}
+
 const progressSchema = z.object({ phase: z.enum(["Pending", "Running"]) });
 
 /**

@@ -10,6 +10,10 @@ import { podLinkName } from "../../../network/render/pod-link.ts";
 import { handedReportsSchema } from "../contract/handed-reports.ts";
 import { jobReportSchema } from "../contract/run.ts";
 import { type BoardJobsExtension, boardJobsExtension } from "./agent-extension.ts";
+import { toSavedObject } from "./saved-job.ts";
+
+/** Each look at the board passes a second, so a shorter schedule would make the tests depend on the machine's speed. */
+const hourly = { schedule: "@every 1h" };
 
 async function startBoard(order: object = {}, container: object = {}, pod: object = {}) {
   const bench = await agentBench();
@@ -29,7 +33,7 @@ async function startBoard(order: object = {}, container: object = {}, pod: objec
   };
   await start();
   board.voter.connect();
-  const limits = { startingDeadlineSeconds: 3_600, activeDeadlineSeconds: 300 };
+  const limits = { startingDeadlineSeconds: 3_600, activeDeadlineSeconds: 3_000 };
   const spec = { revision: 1, version: "v", since: formatTime(clock.now()), ...limits, ...order };
   const containers = [{ name: "main", image: "busybox:test", command: ["sleep", "9"], ...container }];
   board.voter.put(
@@ -60,6 +64,10 @@ async function startBoard(order: object = {}, container: object = {}, pod: objec
     report,
     findRun,
     until: (expected: string) => bench.advanceUntil(expected, () => outcomes() === expected),
+    async skipToNextRun(): Promise<void> {
+      await bench.advanceUntil("a run is ahead", () => (report()?.nextMs ?? 0) > clock.nowMs());
+      clock.advance((report()?.nextMs ?? 0) - clock.nowMs());
+    },
     async whenRunning(): Promise<string> {
       await bench.advanceUntil("the container runs", () => findRun() !== undefined);
       return findRun()?.id ?? "";
@@ -131,9 +139,48 @@ it("starts no container before the run is on the disk, so that a power cut leave
   await board.until("Succeeded");
 });
 
+it("says at once that it cannot write, gives that as the cause of its misses, and recovers", async () => {
+  const board = await startBoard(hourly);
+  await board.skipToNextRun();
+  const id = await board.whenRunning();
+  board.board.store.beforeKeeping = () => {
+    throw new Error("the card is read-only");
+  };
+  board.engine.exit(id, 0);
+  const cause = "cannot note runs on the disk: the card is read-only";
+  await board.advanceUntil("the board says why", () => board.report()?.obstacle === cause);
+  board.clock.advance(2 * 3_600_000);
+  await board.until("Succeeded Missed");
+  expect(board.report()?.runs[1]?.message).toBe(cause);
+  board.board.store.beforeKeeping = () => {};
+  await board.until("Succeeded Missed Running");
+  expect(board.report()?.obstacle).toBeUndefined();
+});
+
+it("names a time zone that it does not know", async () => {
+  const board = await startBoard({ schedule: "0 6 * * *", timeZone: "Europe/Atlantis" });
+  await board.advanceUntil("it says so", () => board.report()?.obstacle?.includes("Europe/Atlantis") === true);
+});
+
+it.each([{}, hourly])("with %j, repeats no run after its record was damaged, and says so", async (order) => {
+  const board = await startBoard(order, { command: ["true"] });
+  if (order === hourly) await board.skipToNextRun();
+  await board.until("Succeeded");
+  await board.advanceUntil("the pod is gone", () => board.containers().length === 0);
+  await board.board.store.changeSaved([toSavedObject("j")], []);
+  await board.restart("power cut");
+  await board.until("Interrupted");
+  expect(board.report()?.runs[0]?.message).toContain("record of the job was damaged");
+  if (order !== hourly) return;
+  await board.skipToNextRun();
+  await board.until("Interrupted Succeeded");
+});
+
 it("stops a run at its time limit, and one whose job is deleted", async () => {
-  const board = await startBoard({ schedule: "@every 1m", activeDeadlineSeconds: 20 });
+  const board = await startBoard(hourly);
+  await board.skipToNextRun();
   const first = await board.whenRunning();
+  await board.skipToNextRun();
   await board.until("TimedOut Running");
   await board.advanceUntil("the next run has its place", () => ![undefined, first].includes(board.findRun()?.id));
   board.board.voter.remove("BoardJob default/water", "Pod default/water:run");
@@ -167,11 +214,13 @@ it("reads the schedule in its own zone, and names a missing image long before th
 });
 
 it("writes twice for a run, and hands in only what a voter lacks", async () => {
-  const board = await startBoard({ schedule: "@every 1m" }, { command: ["true"] });
+  const board = await startBoard(hourly, { command: ["true"] });
+  await board.skipToNextRun();
   await board.until("Succeeded");
   const { mark } = board.handIn();
   const { writes } = board.board.store;
   expect(board.handIn(mark).jobs).toEqual([{ uid: "j" }]);
+  await board.skipToNextRun();
   await board.until("Succeeded Succeeded");
   expect(board.board.store.writes - writes).toBe(2);
   expect(board.handIn(mark).jobs[0]?.report?.runs).toMatchObject([1, { number: 2 }]);

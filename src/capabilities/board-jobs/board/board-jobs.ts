@@ -1,7 +1,6 @@
 /** Runs the BoardJobs of the board's slice, and keeps the reports about them. */
 import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
-import { messageOf } from "../../../lib/errors.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { sliceKey } from "../../../protocol/board-link.ts";
@@ -15,6 +14,7 @@ const formerJobsMax = 20;
 /** Timers drift against the date, and a zone can change. */
 const sleepMsMax = 10 * 60_000;
 const sleepMsMin = 100;
+const retryMs = 15_000;
 
 const failure: Fault = {
   reason: "BoardJobsFailing",
@@ -41,11 +41,9 @@ export class BoardJobs {
   readonly #loop: PartLoop;
   /** By the uids of their jobs. */
   readonly #runners = new Map<string, JobRunner>();
-  /** Jobs whose records are unreadable. They do not run, because nobody knows what has run already. */
-  readonly #unreadable = new Set<string>();
   #hasEngine = false;
 
-  constructor(host: ExtensionHost, options: BoardJobsOptions, saved: ReadonlyMap<string, SavedJob | undefined>) {
+  constructor(host: ExtensionHost, options: BoardJobsOptions, saved: ReadonlyMap<string, SavedJob>) {
     const { clock, random } = host.board;
     const process = random.below(2 ** 32).toString(16);
     const wake = () => this.wake();
@@ -53,10 +51,7 @@ export class BoardJobs {
     this.#options = options;
     this.#context = { host, time: options.time, process, processStartMs: clock.monotonicMs(), wake };
     this.#loop = new PartLoop({ name: "board-jobs", failure, reconcile: () => this.#reconcile() }, host.board);
-    for (const [uid, job] of saved) {
-      if (job === undefined) this.#unreadable.add(uid);
-      else this.#runners.set(uid, new JobRunner(uid, job, this.#context));
-    }
+    for (const [uid, job] of saved) this.#runners.set(uid, new JobRunner(uid, job, this.#context));
   }
 
   get runners(): readonly JobRunner[] {
@@ -89,26 +84,22 @@ export class BoardJobs {
   async #reconcile(): Promise<Outcome> {
     const listed = this.#context.host.board.desired.slice.value.view.list(sliceOrderSchema, sliceOrderKind);
     const orders = new Map(listed.map((order) => [order.metadata.uid, order]));
-    const errors: string[] = [];
-    for (const [uid, { metadata }] of orders) {
-      if (this.#unreadable.has(uid)) errors.push(`the record of ${metadata.name} is unreadable; create the job anew`);
-      else if (!this.#runners.has(uid)) this.#runners.set(uid, new JobRunner(uid, undefined, this.#context));
-    }
+    for (const uid of orders.keys())
+      if (!this.#runners.has(uid)) this.#runners.set(uid, new JobRunner(uid, undefined, this.#context));
     let againMs = orders.size === 0 ? undefined : sleepMsMax;
     for (const [uid, runner] of this.#runners) {
-      try {
-        const dueMs = await runner.reconcile(orders.get(uid));
-        if (againMs !== undefined) againMs = Math.min(againMs, Math.max(sleepMsMin, dueMs));
-      } catch (thrown) {
-        errors.push(messageOf(thrown));
-      }
+      const dueMs = await runner.reconcile(orders.get(uid));
+      if (againMs !== undefined) againMs = Math.min(againMs, Math.max(sleepMsMin, dueMs));
     }
     const reports = Array.from(this.#runners).flatMap(([uid, { report }]) => (report ? [[uid, report] as const] : []));
     this.reports.update(new Map(reports));
     this.#options.onMark(this.reports.mark);
     await this.#forgetFormerJobs(orders);
-    if (errors.length > 0) throw new Error(errors.join("; "));
-    return { againMs };
+    // This does not throw, because the other jobs must start on time.
+    const cause = this.runners.find(({ fault }) => fault !== undefined)?.fault;
+    if (cause === undefined) return { againMs };
+    const faults = [{ ...failure, message: `${failure.message}: ${cause}` }];
+    return { faults, againMs: Math.min(againMs ?? retryMs, retryMs) };
   }
 
   async #forgetFormerJobs(orders: ReadonlyMap<string, unknown>): Promise<void> {

@@ -52,6 +52,7 @@ export class JobRunner {
   #begunMs = 0;
   #model: Pod | undefined;
   #report: Omit<JobReport, "runs" | "totals"> | undefined;
+  #fault: string | undefined;
 
   constructor(uid: string, saved: SavedJob | undefined, context: RunnerContext) {
     const { context: agent } = context.host;
@@ -77,6 +78,11 @@ export class JobRunner {
   get isCutOff(): boolean {
     const { bootId, wasStopped = false } = this.#current ?? {};
     return wasStopped || (bootId !== undefined && bootId !== this.podContext.board().bootId);
+  }
+
+  /** Why the last call of `reconcile` has failed, as with a full disk. */
+  get fault(): string | undefined {
+    return this.#fault;
   }
 
   get lastSeenMs(): number {
@@ -107,7 +113,7 @@ export class JobRunner {
     if (this.isCutOff) throw new StepError("Interrupted", "the run was cut off");
     if (this.#isRunOnDisk) return;
     await this.#save().catch((cause: unknown) => {
-      throw new StepError("RunNotRecorded", `cannot note the run on the disk: ${messageOf(cause)}`, { cause });
+      throw new StepError("RunNotRecorded", messageOf(cause), { cause });
     });
   }
 
@@ -119,8 +125,22 @@ export class JobRunner {
     await this.#save();
   }
 
-  /** Follows the order, or its absence. Returns when to call it again. */
+  /** Follows the order, or its absence. Returns when to call it again, and never rejects. */
   async reconcile(order: SliceOrder | undefined): Promise<number> {
+    try {
+      const dueMs = await this.#follow(order);
+      if (this.#fault === undefined) return dueMs;
+      this.#fault = undefined;
+      return 0;
+    } catch (thrown) {
+      // The first text stays, because each new one would cost the voters a write.
+      this.#fault ??= toMessage(messageOf(thrown));
+      this.#report = order && { revision: order.spec.revision, obstacle: this.#fault };
+      return Number.POSITIVE_INFINITY;
+    }
+  }
+
+  async #follow(order: SliceOrder | undefined): Promise<number> {
     await this.#endRunIfOver(order);
     if (order === undefined) return this.#setAside();
     const plan = this.#plan(order);
@@ -157,7 +177,7 @@ export class JobRunner {
       next: schedule && localTimes(schedule, time.zones(timeZone ?? "UTC")),
       clocks: { dateMs: epochMs(clock.now()), monotonicMs: clock.monotonicMs() - processStartMs, process },
       isDateSure,
-      lack: lack?.message,
+      lack: this.#fault ?? lack?.message,
     });
     const obstacle = isDone ? undefined : (plan.obstacle ?? (lack?.isPassing ? undefined : lack?.message));
     this.#report = {
@@ -237,7 +257,10 @@ export class JobRunner {
   }
 
   async #save(saved: SavedJob = { record: this.#record, current: this.#current }): Promise<void> {
-    await this.#context.host.board.sliceStore.changeSaved([toSavedObject(this.#uid, saved)], []);
+    const { sliceStore } = this.#context.host.board;
+    await sliceStore.changeSaved([toSavedObject(this.#uid, saved)], []).catch((cause: unknown) => {
+      throw new Error(`cannot note runs on the disk: ${messageOf(cause)}`, { cause });
+    });
     this.#saved = saved;
     this.#isRunOnDisk ||= saved.current !== undefined && saved.current.pod === this.pod;
   }

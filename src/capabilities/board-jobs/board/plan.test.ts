@@ -100,6 +100,16 @@ describe("a scheduled job", () => {
     expect([board.starts, board.misses]).toEqual([["01 00:00", "01 06:00"], []]);
   });
 
+  it("owes nothing from before its order either if the leader's clock is a little ahead", () => {
+    const board = new Board(hourMs, { since: "2027-06-01T00:00:33Z" });
+    board.pass(hourMs);
+    board.order = { ...board.order, suspend: true };
+    board.pass(5 * hourMs);
+    board.order = { ...board.order, suspend: false, since: "2027-06-01T06:00:33Z" };
+    board.pass(hourMs);
+    expect([board.starts, board.misses]).toEqual([["01 01:00", "01 07:00"], []]);
+  });
+
   it("repeats no run on a board that loses the job and gets it again", () => {
     const board = new Board(hourMs);
     board.pass(hourMs);

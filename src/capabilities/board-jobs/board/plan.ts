@@ -38,12 +38,14 @@ export interface Plan {
   readonly obstacle?: string;
 }
 
+const recordLost = "the board's record of the job was damaged: earlier runs are unknown, and none is made up";
 const waitsForDate = "the board does not know the date, and the job has unsureDate: Wait";
 
 export function planJob(stored: JobRecord, situation: Situation): Plan {
   const { order, next, isDateSure } = situation;
   if (!isDateSure && order.waitsForDate) return { record: stored, obstacle: waitsForDate };
   const now = estimateNow(stored, situation);
+  if (stored.isLost) return planJob(noteLoss(stored, situation, now), situation);
   if (next === undefined) return planOnce({ ...stored, seen: now }, situation, now);
   const record = followClock(stored, situation, next, now);
   return order.suspend ? { record } : planScheduled(record, situation, next, now, explainMiss(stored, situation, now));
@@ -54,6 +56,16 @@ function estimateNow({ seen }: JobRecord, { clocks, isDateSure }: Situation): Re
   if (isDateSure || seen === undefined) return clocks;
   const passedMs = clocks.monotonicMs - (seen.process === clocks.process ? seen.monotonicMs : 0);
   return { ...clocks, dateMs: Math.max(clocks.dateMs, seen.dateMs + passedMs) };
+}
+
+/** The run that is due may have been made, and a doubled run is worse than one that is reported as unknown. */
+function noteLoss({ isLost: _, ...record }: JobRecord, situation: Situation, now: Reading): JobRecord {
+  const { order, next } = situation;
+  if (order.isHeld) return record;
+  const atMs = next === undefined ? (parseTime(order.since) ?? 0) : Math.floor(now.dateMs);
+  const handled = next === undefined ? { started: [{ fromMs: atMs, toMs: atMs }] } : { handledMs: atMs };
+  const run = { ...describeRun(situation, atMs), outcome: "Interrupted", message: recordLost } as const;
+  return addRun({ ...record, ...handled }, run);
 }
 
 function planOnce(record: JobRecord, situation: Situation, now: Reading): Plan {
@@ -91,8 +103,9 @@ function followClock(record: JobRecord, { order }: Situation, next: NextTime, no
     const earlier = record.started.filter(({ fromMs }) => fromMs <= nowMs).map(({ toMs }) => toMs);
     handledMs = earlier.length === 0 ? nowMs : Math.min(nowMs, Math.max(...earlier));
   }
-  if (sinceMs <= nowMs) handledMs = Math.max(handledMs, sinceMs);
-  return { ...record, seen: now, handledMs, trustedUntilMs };
+  // A new order owes nothing for the past, also if the leader's clock is ahead of the board's.
+  if (sinceMs <= nowMs || sinceMs !== record.sinceMs) handledMs = Math.max(handledMs, Math.min(sinceMs, nowMs));
+  return { ...record, seen: now, handledMs, trustedUntilMs, sinceMs };
 }
 
 /** Whether the board has followed the job, without a jump of its clock, since the last plan. */
@@ -205,7 +218,7 @@ function describeRun({ order, isDateSure }: Situation, scheduledMs: number) {
 
 /** Whether a record must be written. Its last reading counts only while the date is not sure, and then once an hour. */
 export function needsSaving(saved: JobRecord | undefined, record: JobRecord, isDateSure: boolean): boolean {
-  if (saved === undefined || saved.runs !== record.runs) return true;
+  if (saved === undefined || saved.isLost !== record.isLost || saved.runs !== record.runs) return true;
   if (saved.handledMs !== record.handledMs || saved.trustedUntilMs !== record.trustedUntilMs) return true;
   const passedMs = (record.seen?.dateMs ?? 0) - (saved.seen?.dateMs ?? 0);
   return !isDateSure && record.handledMs !== undefined && passedMs >= hourMs;

@@ -20,6 +20,10 @@ export const recordSchema = jobReportSchema.pick({ runs: true, totals: true }).e
   started: z.array(spanSchema),
   /** Times in `started` are not repeated up to this date. Later ones were started by a clock that was far ahead. */
   trustedUntilMs: z.number().optional(),
+  /** The last `since` of a scheduled order. */
+  sinceMs: z.number().optional(),
+  /** Whether this record replaces a damaged one, and has not noted that yet. */
+  isLost: z.boolean().optional(),
   lastStart: readingSchema.extend({ scheduledMs: z.number() }).optional(),
 });
 export type JobRecord = z.infer<typeof recordSchema>;

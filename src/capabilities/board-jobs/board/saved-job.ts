@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { podSchema } from "../../../api/kinds/pod.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
-import { recordSchema } from "./record.ts";
+import { emptyRecord, recordSchema } from "./record.ts";
 
 const savedKind = "BoardJobRecord";
 
@@ -23,8 +23,10 @@ export function toSavedObject(uid: string, saved?: SavedJob): SliceObject {
   return { apiVersion: "bramble.io/v1", kind: savedKind, metadata: { name: uid, resourceVersion: "0" }, spec: saved };
 }
 
-/** Returns the records by the uids of their jobs. One that is unreadable is undefined. */
-export function readSavedJobs(objects: readonly SliceObject[]): ReadonlyMap<string, SavedJob | undefined> {
+const lost: SavedJob = { record: { ...emptyRecord, isLost: true } };
+
+/** Returns the records by the uids of their jobs. */
+export function readSavedJobs(objects: readonly SliceObject[]): ReadonlyMap<string, SavedJob> {
   const own = objects.filter(({ kind }) => kind === savedKind);
-  return new Map(own.map(({ metadata, spec }) => [metadata.name, savedJobSchema.safeParse(spec).data]));
+  return new Map(own.map(({ metadata, spec }) => [metadata.name, savedJobSchema.safeParse(spec).data ?? lost]));
 }
