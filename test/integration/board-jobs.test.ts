@@ -4,12 +4,14 @@ import { expect, it, onTestFinished } from "vitest";
 import { findNeededValues } from "../../src/api/requests/find-needed-values.ts";
 import { boardJobResource } from "../../src/capabilities/board-jobs/contract/board-job.ts";
 import type { JobReport, Outcome } from "../../src/capabilities/board-jobs/contract/run.ts";
+import { planOrder } from "../../src/capabilities/board-jobs/leader/plan-order.ts";
 import { boardJobHoldings } from "../../src/capabilities/theft/contract/holdings/board-job-holdings.ts";
 import type { Loose } from "../support/apiserver/test-api.ts";
 import { startTwoNamespaces } from "../support/two-namespaces.ts";
 
 const orderKey = "BoardJob team/water";
 const jobPath = "/apis/bramble.io/v1/namespaces/team/boardjobs/water";
+const boardJobType = { apiVersion: "bramble.io/v1", kind: "BoardJob" };
 const hourly = { schedule: "0 * * * *" };
 
 function job(spec: object = {}, container: object = {}, metadata: object = {}): Loose {
@@ -69,6 +71,7 @@ it.each([
   [{ schedule: "0 25 * * *" }, "spec.schedule"],
   [{ schedule: "0 0 30 2 *" }, "spec.schedule"],
   [{ schedule: "@every 5s" }, "spec.schedule"],
+  [{ schedule: "@every 999999h" }, "spec.schedule"],
   [{ ...hourly, timeZone: "Europe/Atlantis" }, "spec.timeZone"],
   [{ timeZone: "UTC" }, "spec.timeZone"],
   [{ activeDeadlineSeconds: 0 }, "spec.activeDeadlineSeconds"],
@@ -76,8 +79,7 @@ it.each([
 ])("%j is refused with the field", (spec, field) => {
   const parsed = boardJobResource.schema.parse({
     ...job(spec, {}, { name: "water", namespace: "team" }),
-    apiVersion: "bramble.io/v1",
-    kind: "BoardJob",
+    ...boardJobType,
   });
   expect(boardJobResource.validate(parsed).map((cause) => cause.field)).toEqual([field]);
 });
@@ -165,6 +167,60 @@ it("names the boards that have not heard of a suspension or a deletion, and thos
   expect(await read()).toBeUndefined();
 });
 
+it("goes on naming an offline board that has left the selector, until it returns", async () => {
+  const { fleet, team, read, expectStatus, report, unplug } = await startFleet(["b1", "b2"]);
+  await team.create("BoardJob", "water", job(hourly));
+  await report(["b1", "b2"]);
+  await unplug("b2");
+  await team.patch("BoardJob", "water", {
+    spec: { nodeSelector: { matchLabels: { "kubernetes.io/hostname": "b1" } } },
+  });
+  await expectStatus("Scheduled; Ready b1");
+  expect((await read()).status.message).toBe("no longer selected, but offline, so runs may go on: b2");
+  const reply = await team.tryPatch("BoardJob", "water", { spec: { suspend: true } });
+  expect(JSON.stringify(reply)).toContain("b2 is offline and has not heard of this");
+  fleet.boards.get("b2")?.cable.plugInto(fleet.socket);
+  await fleet.until("b2 has heard", async () => (await read()).status.leaving === undefined);
+});
+
+it("passes a suspension on while a webhook for pods fails, and says why a new job does not run", async () => {
+  const { fleet, shop, team, inSlice, expectStatus } = await startFleet(["b1"]);
+  await team.create("BoardJob", "water", job(hourly));
+  await expectStatus("Scheduled; Unaware b1");
+  const rules = [{ operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], resources: ["pods"] }];
+  const clientConfig = { service: { namespace: "shop", name: "absent" } };
+  await shop.create("ValidatingWebhookConfiguration", "guard", {
+    webhooks: [
+      { name: "guard.shop.example", rules, clientConfig, sideEffects: "None", admissionReviewVersions: ["v1"] },
+    ],
+  });
+  await fleet.changeLeader();
+  await team.create("BoardJob", "feed", job(hourly));
+  const readMessage = async () => (await team.find("BoardJob", "feed")).status.message;
+  await fleet.until("the new job says why", async () => (await readMessage())?.includes("guard.shop.example") === true);
+  await team.patch("BoardJob", "water", { spec: { suspend: true } });
+  await expectStatus("Suspended; Unaware b1");
+  await fleet.until("the board starts no runs", () => inSlice("b1").spec.suspend === true);
+});
+
+it("gives each version a time of its own, by which boards tell them apart", () => {
+  const parse = (image: string, status: object) =>
+    boardJobResource.schema.parse({ ...job({}, { image }, { name: "water" }), ...boardJobType, status });
+  const first = parse("valve:1", {});
+  const order = planOrder(first, first.spec.template, 5_000_100);
+  const second = parse("valve:2", { order });
+  expect(planOrder(second, second.spec.template, 5_000_900).since).not.toBe(order.since);
+});
+
+it("keeps the result of a board that has lost its record", async () => {
+  const { team, expectStatus, report } = await startFleet(["b1", "b2"]);
+  await team.create("BoardJob", "water", job());
+  await report(["b1"], ["Succeeded"]);
+  await expectStatus("Running; Unaware b2; Succeeded b1");
+  await report(["b1", "b2"], ["Interrupted"]);
+  await expectStatus("Failed; Failed b2; Succeeded b1");
+});
+
 it("refuses a pod that Pod Security forbids, also when the level is raised later", async () => {
   const { fleet, shop, team, read, inSlice, expectStatus } = await startFleet(["b1"]);
   const refused = await team.tryCreate("BoardJob", "water", job({}, { securityContext: { privileged: true } }));
@@ -180,12 +236,18 @@ it("refuses a pod that Pod Security forbids, also when the level is raised later
 });
 
 it("gives a namespace's user neither the status nor the fleet's annotations, and no board a pod without its account", async () => {
-  const { fleet, team, inSlice, expectStatus } = await startFleet(["b1"]);
+  const { fleet, shop, team, inSlice, expectStatus } = await startFleet(["b1"]);
+  await shop.in("team").create("Role", "all", { rules: [{ apiGroups: ["*"], resources: ["*"], verbs: ["*"] }] });
+  await shop.in("team").create("RoleBinding", "all", {
+    roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "all" },
+    subjects: [{ kind: "ServiceAccount", namespace: "team", name: "user" }],
+  });
   const forged = job();
   forged.spec.template.metadata.annotations = { "bramble.io/pinned-values": "forged" };
   forged.spec.template.spec.serviceAccountName = "robot";
   expect((await team.create("BoardJob", "water", forged)).spec.template.metadata.annotations).toBeUndefined();
-  expect((await team.tryPatch("BoardJob", "water/status", { status: { phase: "Complete" } })).status).toBe(403);
+  const written = await team.tryPatch("BoardJob", "water/status", { status: { phase: "Complete" } });
+  expect([written.status, written.body.message]).toEqual([403, expect.stringContaining("only the fleet writes")]);
   await expectStatus("Refused");
   expect(inSlice("b1")).toBeUndefined();
   await team.create("ServiceAccount", "robot");

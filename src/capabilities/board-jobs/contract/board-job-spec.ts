@@ -15,6 +15,7 @@ import { validateLabelSelector } from "../../../api/validation/label-selector.ts
 const daySeconds = 24 * 3_600;
 export const defaultRunSeconds = 3_600;
 const intervalSecondsMin = 60;
+const intervalSecondsMax = 366 * daySeconds;
 /** A board needs a moment to notice that a run is due. */
 const startingSecondsMin = 10;
 const unsureDateChoices = ["Run", "Wait"];
@@ -68,8 +69,10 @@ export function validateBoardJobSpec(spec: BoardJobSpec): Cause[] {
 export function findScheduleFault(text: string): string | undefined {
   const schedule = parseCronSchedule(text);
   if (typeof schedule === "string") return schedule;
-  if ("everySeconds" in schedule)
-    return schedule.everySeconds < intervalSecondsMin ? "must leave at least a minute between runs" : undefined;
+  if ("everySeconds" in schedule) {
+    if (schedule.everySeconds < intervalSecondsMin) return "must leave at least a minute between runs";
+    return schedule.everySeconds > intervalSecondsMax ? "must leave at most a year between runs" : undefined;
+  }
   return nextRunTime(schedule, () => 0, 0) === undefined ? "names a day that no year has" : undefined;
 }
 

@@ -103,12 +103,14 @@ export const boardJobStatusSchema = define(
     stages: z.array(stageSchema).optional(),
     approval: text,
     boards: z.array(boardGroupSchema).optional(),
+    leaving: z.array(z.string()).optional(),
   },
   {
     message: "The cause of the phase, and its remedy.",
     stages: "Only for a job without a schedule that names a rollout policy. Other boards do not start it.",
     approval: "While a stage waits for an approval: the value for the annotation `bramble.io/rollout-approved`.",
     boards: "All selected boards, by their last known states.",
+    leaving: "Offline boards that are no longer selected. They may go on with their runs until they return.",
   },
 );
 export type BoardJobStatus = z.infer<typeof boardJobStatusSchema>;
@@ -121,4 +123,12 @@ export function listBoardsIn({ boards = [] }: BoardJobStatus, ...states: readonl
 export function listOrderedBoards({ order, boards = [] }: BoardJobStatus): string[] {
   if (order === undefined) return [];
   return boards.flatMap(({ state, names }) => (state === "Unable" || state === "Refused" ? [] : names));
+}
+
+/** The boards that may start further runs unless they hear of a change. */
+export function listBoardsThatMayRun(status: BoardJobStatus): string[] {
+  const { order, leaving = [] } = status;
+  if (order?.suspend) return [...leaving, ...listBoardsIn(status, "Unaware")];
+  const owing = [...leaving, ...listBoardsIn(status, "Unaware", "Waiting", "Ready")];
+  return order?.schedule === undefined ? owing : [...owing, ...listBoardsIn(status, "Failed", "Missed")];
 }

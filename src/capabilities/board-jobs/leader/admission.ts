@@ -14,7 +14,7 @@ import { readCollection } from "../../../apiserver/storage/object-store.ts";
 import { formatBoardNames } from "../../../lib/board-names.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { type BoardJob, boardJobResource } from "../contract/board-job.ts";
-import { listBoardsIn } from "../contract/board-job-status.ts";
+import { listBoardsThatMayRun } from "../contract/board-job-status.ts";
 import { podOfJob } from "../contract/slice-order.ts";
 import { planOrder } from "./plan-order.ts";
 import { selectBoards } from "./select-boards.ts";
@@ -22,6 +22,13 @@ import { selectBoards } from "./select-boards.ts";
 function asJob(object: ApiObject | undefined): BoardJob | undefined {
   return object !== undefined && isOfKind(boardJobResource, object) ? object : undefined;
 }
+
+/** Boards run the pod in the status unchecked, so not even a role for all resources of a namespace may write it. */
+export const protectStatus: ValidatingStep = (_, { resource, name, subresource, object, identity }) => {
+  if (subresource !== "status" || asJob(object) === undefined || identity.groups.includes("system:masters"))
+    return undefined;
+  throw ApiError.forbidden(resource, name, "only the fleet writes the status of a BoardJob: change its spec instead");
+};
 
 /**
  * This only gives the author a quick answer. The leader's dry run decides whether boards get the pod, and is alone in
@@ -86,19 +93,14 @@ export const warnOfUnheardNamespace: ValidatingStep = (context, { operation, res
 
 function describeUnheard(jobs: readonly BoardJob[], nodes: readonly Node[]): string | undefined {
   const offline = new Set(nodes.filter((node) => !isNodeReady(node)).map(({ metadata }) => metadata.name));
-  const concerned = jobs.filter((job) => listBoardsThatMayRun(job).some((name) => offline.has(name)));
-  const boards = Array.from(new Set(concerned.flatMap(listBoardsThatMayRun)).intersection(offline)).sort();
+  const listUnheard = ({ status }: BoardJob) => listBoardsThatMayRun(status).filter((name) => offline.has(name));
+  const concerned = jobs.filter((job) => listUnheard(job).length > 0);
+  const boards = Array.from(new Set(concerned.flatMap(listUnheard))).sort();
   if (boards.length === 0) return undefined;
   const names = concerned.map(({ metadata }) => metadata.name).join(", ");
   return boards.length === 1
     ? `${boards[0]} is offline and has not heard of this: it may go on running ${names} until it returns`
     : `${formatBoardNames(boards)} are offline and have not heard of this: they may go on running ${names} until they return`;
-}
-
-function listBoardsThatMayRun({ status }: BoardJob): readonly string[] {
-  if (status.order?.suspend) return listBoardsIn(status, "Unaware");
-  const owing = listBoardsIn(status, "Unaware", "Waiting", "Ready");
-  return status.order?.schedule === undefined ? owing : [...owing, ...listBoardsIn(status, "Failed", "Missed")];
 }
 
 async function readNodes({ fleet }: AdmissionContext): Promise<readonly Node[]> {

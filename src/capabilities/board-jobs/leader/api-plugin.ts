@@ -4,12 +4,15 @@ import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
 import { boardJobResource } from "../contract/board-job.ts";
 import { runsSubresource } from "../contract/run-table.ts";
-import { checkJobPod, warnOfUnheardBoards, warnOfUnheardNamespace } from "./admission.ts";
+import { checkJobPod, protectStatus, warnOfUnheardBoards, warnOfUnheardNamespace } from "./admission.ts";
 import { hintAtBoardJobs } from "./cron-job-hint.ts";
 
 export const boardJobsApiPlugin: ApiPlugin = {
   features: [{ name: "BoardJobs", needs: "BoardJobs", kinds: [boardJobResource], onOlderBoards: "they run none" }],
-  admission: { validate: [checkJobPod, warnOfUnheardBoards, warnOfUnheardNamespace, hintAtBoardJobs] },
+  admission: {
+    authorize: [protectStatus],
+    validate: [checkJobPod, warnOfUnheardBoards, warnOfUnheardNamespace, hintAtBoardJobs],
+  },
   clusterRoles: [
     // As for a Job, whose pods' logs `view` may read. No role may write the status, which has the admitted pod.
     clusterRole(

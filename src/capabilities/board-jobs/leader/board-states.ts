@@ -49,9 +49,12 @@ function judgeOnce(order: BoardJobOrder, facts: BoardFacts): Standing {
   const sinceMs = parseTime(order.since);
   const run = report?.runs.findLast(({ scheduledMs, version }) => scheduledMs === sinceMs && version === order.version);
   if (run?.outcome === "Succeeded") return { state: "Succeeded" };
-  if (run !== undefined && run.outcome !== "Running") return describeTrouble(run);
   const isSameVersion = orderBefore?.version === order.version && orderBefore.since === order.since;
-  if (isSameVersion && before !== undefined && hasEnded(before)) return before;
+  const known = isSameVersion && before !== undefined && hasEnded(before) ? before : undefined;
+  // A board whose record was damaged knows less than the status.
+  const isForgotten = known !== undefined && run?.outcome === "Interrupted" && run.startedMs === undefined;
+  if (run !== undefined && run.outcome !== "Running" && !isForgotten) return describeTrouble(run);
+  if (known !== undefined) return known;
   const heard = report === undefined ? recall(order, facts) : readProgress(order, report);
   const standing = heard.state === "Ready" || heard.state === "Held" ? (isHeld ? held : ready) : heard;
   // A board that was free to run the job may have done so unseen.

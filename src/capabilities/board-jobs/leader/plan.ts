@@ -19,6 +19,7 @@ import {
   type BoardJobStatus,
   boardStates,
   listBoardsIn,
+  listBoardsThatMayRun,
   listOrderedBoards,
 } from "../contract/board-job-status.ts";
 import type { JobReport } from "../contract/run.ts";
@@ -117,11 +118,23 @@ function planWith(
   const hasStages = isOnce && rolloutPolicyName(job) !== undefined;
   const staging = hasStages ? stageBoards(view, order, begun ?? [], judgeAll(begun ?? [])) : undefined;
   const groups = groupBoards(judgeAll(staging?.stages));
+  const leaving = findLeavingBoards(view, nodes);
   const status = { observedGeneration: job.metadata.generation, order, stages: staging?.stages, boards: groups };
+  const { phase, message } = choosePhase(status, order, staging, isExpired);
+  const stray = leaving && `no longer selected, but offline, so runs may go on: ${formatBoardNames(leaving)}`;
+  const messages = [message, stray].filter((text) => text !== undefined).join("; ");
   return {
-    status: { ...status, approval: staging?.approval, ...choosePhase(status, order, staging, isExpired) },
+    status: { ...status, leaving, approval: staging?.approval, phase, message: messages || undefined },
     recheckMs: staging?.recheckMs ?? (isOnce && !isExpired ? Math.min(leftMs + 1_000, 3_600_000) : undefined),
   };
+}
+
+/** A board that is offline cannot hear that the job is no longer for it. */
+function findLeavingBoards({ job, nodes }: JobView, selected: readonly Node[]): string[] | undefined {
+  const mayRun = new Set(listBoardsThatMayRun(job.status));
+  const staying = new Set(selected);
+  const leaving = nodes.filter((node) => mayRun.has(node.metadata.name) && !staying.has(node) && !isNodeReady(node));
+  return leaving.length === 0 ? undefined : leaving.map(({ metadata }) => metadata.name).sort();
 }
 
 function stageBoards(

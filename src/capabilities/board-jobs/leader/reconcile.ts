@@ -58,7 +58,7 @@ export function boardJobsLeader(context: LeaderContext, reports: HeldReports, te
   const memories = new Map<string, Memory>();
 
   /** Creates the pod in a dry run. Returns it as admission has completed it, or the reason of a refusal. */
-  async function admit(job: BoardJob, signal: AbortSignal): Promise<PodTemplateSpec | string> {
+  async function admit(job: BoardJob, memory: Memory, signal: AbortSignal): Promise<PodTemplateSpec | string> {
     // The job's own reservation has this pod already, so it must not count twice.
     const name = `${job.metadata.name}-run-${job.metadata.uid?.slice(0, 6)}`;
     const trying = client.withQuery({ dryRun: "All", [replacedPodParameter]: name });
@@ -66,10 +66,15 @@ export function boardJobsLeader(context: LeaderContext, reports: HeldReports, te
       const { metadata, spec } = await trying.create(podResource, podOfJob(job, job.spec.template, name), signal);
       const { labels, annotations } = metadata;
       const causes = validateRunnable(spec, "spec");
-      return causes.length > 0 ? causesText(causes) : { metadata: { labels, annotations }, spec };
+      if (causes.length > 0) return causesText(causes);
+      memory.admitted = { metadata: { labels, annotations }, spec };
+      return memory.admitted;
     } catch (error) {
-      if (error instanceof ApiError && [400, 403, 422].includes(error.code)) return error.message;
-      throw error;
+      if (!(error instanceof ApiError) || ![400, 403, 422, 500].includes(error.code)) throw error;
+      // While a webhook fails, the pod that was admitted stands, so that suspensions and results get through.
+      const { order, phase } = job.status;
+      const stands = error.code === 500 && order?.version === memory.version && phase !== "Refused";
+      return stands ? order.template : error.message;
     }
   }
 
@@ -85,7 +90,7 @@ export function boardJobsLeader(context: LeaderContext, reports: HeldReports, te
     const memory: Memory =
       known?.uid === uid && known?.version === version ? known : { uid, version, succeededAtMs: new Map() };
     memories.set(key, memory);
-    const admitted = memory.admitted ?? (await admit(job, signal));
+    const admitted = memory.admitted ?? (await admit(job, memory, signal));
     const nowMs = clock.monotonicMs();
     const { status, recheckMs } = planStatus({
       job,
@@ -98,10 +103,11 @@ export function boardJobsLeader(context: LeaderContext, reports: HeldReports, te
       zones: context.timeZones,
       nowMs: epochMs(clock.now()),
     });
-    if (typeof admitted !== "string") memory.admitted = admitted;
     const online = listBoardsIn(status, "Succeeded").filter((board) => isOnline(nodes.cache.get(board)));
     memory.succeededAtMs = new Map(online.map((board) => [board, memory.succeededAtMs.get(board) ?? nowMs]));
-    return statusWriter.write(job, status, status.phase === "Refused" ? refusalRetryMs : recheckMs, signal);
+    const isAdmitted = memory.admitted !== undefined && status.phase !== "Refused";
+    const delayMs = isAdmitted ? recheckMs : Math.min(refusalRetryMs, recheckMs ?? refusalRetryMs);
+    return statusWriter.write(job, status, delayMs, signal);
   }
 
   const gatherMs = () => gatherMsMin + gatherMsPerBoard * nodes.cache.size;
