@@ -32,3 +32,8 @@ it("fails if the board forgets which runs it has started", () => {
 it("fails if the board forgets how far it has come", () => {
   expect(() => simulateSeeds(10, (record) => ({ ...record, handledMs: undefined }))).toThrow(/missed in silence/);
 });
+
+it("still fails for a silent miss after a clock far ahead has called years of runs missed", () => {
+  const forget: Tampering = (record) => (record.totals.missed >= 1_000 ? { ...record, handledMs: undefined } : record);
+  expect(() => simulateSeeds(3, forget)).toThrow(/missed in silence/);
+});

@@ -43,7 +43,9 @@ export class MonthJudge {
     if (!holds) throw new Error(`${this.#month.title}: ${what}`);
   }
 
-  noteEvent(event: string): void {
+  noteEvent(event: string, { trueMs, isDateRight }: Moment): void {
+    // A clock that was ahead has called the future missed. That excuses nothing once the clock is right.
+    if (isDateRight) for (const period of this.#missed) period.untilMs = Math.min(period.untilMs, trueMs);
     if (event === "clock set wrong") this.#settings += 1;
     if (event === "power cut") this.#boots += 1;
   }
@@ -56,9 +58,10 @@ export class MonthJudge {
     const entry = record.runs.findLast(({ outcome }) => outcome === "Missed");
     this.require(entry?.message !== undefined, "a miss has no entry with a cause");
     // A clock that has gone back makes the board count from an earlier date.
-    const isForward = (before?.handledMs ?? 0) <= (entry?.scheduledMs ?? 0) && this.#settings === 0;
-    const afterMs = isForward ? (before?.handledMs ?? 0) : this.#findLastStartBefore(entry?.scheduledMs ?? 0);
-    this.#missed.push({ afterMs, untilMs: entry?.scheduledMs ?? 0 });
+    const untilMs = entry?.scheduledMs ?? 0;
+    const handledMs = before?.handledMs ?? 0;
+    const afterMs = this.#settings === 0 ? handledMs : Math.min(handledMs, this.#findLastStartBefore(untilMs));
+    this.#missed.push({ afterMs, untilMs });
   }
 
   noteStart(run: Run | undefined, { trueMs, isDateRight }: Moment): void {

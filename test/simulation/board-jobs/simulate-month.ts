@@ -85,7 +85,7 @@ export function simulateMonth(seed: number, sightings: Sightings, tamper: Tamper
     const event = world.passUntil(dueMs, { isCalm: world.trueMs >= endMs, isTempting: run !== undefined });
     if (event === undefined) continue;
     sightings.sometimes(event);
-    judge.noteEvent(event);
+    judge.noteEvent(event, world);
     if (event !== "power cut") continue;
     if (run !== undefined) sightings.sometimes(run.startsMs === undefined ? "cut during a run" : "cut before a start");
     run = undefined;
