@@ -12,7 +12,6 @@ import { jobReportSchema } from "../contract/run.ts";
 import { type BoardJobsExtension, boardJobsExtension } from "./agent-extension.ts";
 import { toSavedObject } from "./saved-job.ts";
 
-/** Each look at the board passes a second, so a shorter schedule would make the tests depend on the machine's speed. */
 const hourly = { schedule: "@every 1h" };
 
 async function startBoard(order: object = {}, container: object = {}, pod: object = {}) {
@@ -181,7 +180,10 @@ it("stops a run at its time limit, and one whose job is deleted", async () => {
   await board.skipToNextRun();
   const first = await board.whenRunning();
   await board.skipToNextRun();
+  // The limit passes while the board plans.
+  const overMs = board.clock.nowMs();
   await board.until("TimedOut Running");
+  expect(board.clock.nowMs() - overMs).toBeLessThan(60_000);
   await board.advanceUntil("the next run has its place", () => ![undefined, first].includes(board.findRun()?.id));
   board.board.voter.remove("BoardJob default/water", "Pod default/water:run");
   await board.advanceUntil("the pod is gone", () => board.containers().length === 0);

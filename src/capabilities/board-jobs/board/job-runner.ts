@@ -148,12 +148,18 @@ export class JobRunner {
     const isDeferred = this.#current !== undefined && !this.#isRunOnDisk;
     if (!isDeferred && needsSaving(this.#saved?.record, this.#record, this.#context.time.isSure())) await this.#save();
     if (plan.begun !== undefined && this.#model !== undefined) await this.#begin(order, this.#model, plan.begun);
-    // A run beyond its limit still waits for its pod's status, which wakes the runner.
-    return Math.min(...[plan.againMs ?? 0, this.#leftMs].filter((delayMs) => delayMs > 0));
+    // The pod's first status wakes the runner.
+    const limitMs = this.#awaitsStatus ? Number.POSITIVE_INFINITY : this.#leftMs;
+    return Math.min(plan.againMs ?? Number.POSITIVE_INFINITY, limitMs);
   }
 
   end(): void {
     this.#images.end();
+  }
+
+  /** After a restart, the engine may show that the run has ended in time. */
+  get #awaitsStatus(): boolean {
+    return this.#status === undefined && this.#isRunOnDisk;
   }
 
   get #leftMs(): number {
@@ -228,9 +234,7 @@ export class JobRunner {
     const end = wasStopped ? interruption : status && readRunEnd(pod, status, this.isCutOff);
     if (end !== undefined) return end;
     if (order === undefined) return { outcome: "Interrupted", message: "the job was taken from the board" };
-    // After a restart, the engine may show that the run has ended in time.
-    if (status === undefined && this.#isRunOnDisk) return undefined;
-    if (this.#leftMs > 0) return undefined;
+    if (this.#awaitsStatus || this.#leftMs > 0) return undefined;
     const wait = status && describeWait(status);
     return { outcome: "TimedOut", message: `it had not ended after ${limitMs / 1_000} s${wait ? `; ${wait}` : ""}` };
   }
