@@ -207,7 +207,10 @@ it("a voter relays blobs between sites, and the holder learns truly who asks", a
   const service: BlobService = {
     offer: async () => ({ bytes: blob.length, state: "idle", isBusy: false }),
     reportWrongBytes: async () => {},
-    prepareDifference: async () => undefined,
+    prepareDifference: async (asker, _, body) => ({
+      state: "failed",
+      why: `${asker} ${(await collectBytes(body)).subarray(-blob.length).equals(blob)}`,
+    }),
     async read(asker, { proofs }, from) {
       asked.push(`${asker} ${proofs}`);
       return (async function* () {
@@ -246,6 +249,9 @@ it("a voter relays blobs between sites, and the holder learns truly who asks", a
 
   expect((await read("shop")).equals(blob.subarray(7))).toBe(true);
   expect(await neighboursOf("shop").ask(holder, question, false, signal)).toMatchObject({ bytes: blob.length });
+  const request = { size: 1, diffID: question.digest };
+  const answer = await neighboursOf("shop").askForDifference(holder, question, request, blob, signal);
+  expect(answer).toMatchObject({ why: "address of shop true" });
   await expect(read("holder")).rejects.toThrow(/forbidden/);
   await expect(read("shop", { ...holder, name: "away" })).rejects.toThrow("away answers neither in the mesh nor");
   expect(asked).toEqual(["address of shop proof"]);

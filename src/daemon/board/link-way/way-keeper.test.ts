@@ -121,6 +121,16 @@ it("returns to its way if a better one answers but carries no link, and then lea
   expect([site.used, site.connections]).toEqual([proxied, 3]);
 });
 
+it.each([
+  [[own], api],
+  [[own, api], proxied],
+])("falls back from ways that answer but never carry a link: %j", async (shallow, open) => {
+  const site = new Site([open]);
+  site.shallow = shallow;
+  await site.pass(5 * minuteMs);
+  expect(site.used).toBe(open);
+});
+
 it("looks for a better way four times a day if it is metered", async () => {
   const site = new Site([api], { first: api, isMetered: true });
   await site.pass(24 * 60 * minuteMs, 10 * minuteMs);

@@ -48,6 +48,8 @@ export class WayKeeper {
   #used: LinkWay | undefined;
   /** The way that the link has left for a better one, until the next connection. */
   #left: LinkWay | undefined;
+  /** The best kind that the last search has found, until the next connection. */
+  #answeredKind: LinkWay["kind"] | undefined;
   #hindrance: string | undefined;
   #searchCount = 0;
   #lookCount = 0;
@@ -66,6 +68,7 @@ export class WayKeeper {
   recordConnection(way: LinkWay | undefined): void {
     this.#cuts.recordConnection(way);
     this.#used = way;
+    this.#answeredKind = undefined;
     this.#hindrance = undefined;
     this.#searchCount = 0;
     this.#searchAtMs = this.#ways ? this.#options.clock.monotonicMs() + failoverMs : this.#after(searches, 0);
@@ -87,24 +90,32 @@ export class WayKeeper {
   }
 
   async #search(): Promise<void> {
-    const { found, hindrance } = await this.#findBest(wayKinds.length);
+    const { found, hindrance } = await this.#findBest(wayKinds);
     // The network may have returned during the search, after the better ways had been tried.
-    const better = found[0] === undefined ? [] : (await this.#findBest(rankOf(found[0]))).found;
+    const better = found[0] === undefined ? [] : (await this.#findBest(listBetterKinds(found[0]))).found;
+    const best = better.length > 0 ? better : found;
+    const worse = best[0] === undefined ? [] : await this.#listFallbacks(best[0]);
     if (this.#used !== undefined) return;
+    this.#answeredKind = best[0]?.kind;
     this.#hindrance = found.length === 0 ? hindrance : undefined;
     this.#searchCount += 1;
     this.#searchAtMs = this.#after(searches, this.#searchCount);
-    const best = better.length > 0 ? better : found;
     if (best[0] === undefined) return;
     this.#lookCount = 0;
     this.#lookAtMs = this.#after(looks, 0);
-    const rank = rankOf(best[0]);
-    const worse = this.#ways?.filter((way) => rankOf(way) > rank) ?? [];
     this.#setWays(best[0].kind === "mqttPort" && worse.length === 0 ? undefined : [...best, ...worse]);
   }
 
+  /** A firewall may pass a handshake and no more. So if `best` answers for the second time without a link, all ways count. */
+  async #listFallbacks(best: LinkWay): Promise<readonly LinkWay[]> {
+    const kinds = wayKinds.slice(wayKinds.indexOf(best.kind) + 1);
+    if (best.kind !== this.#answeredKind) return this.#ways?.filter(({ kind }) => kinds.includes(kind)) ?? [];
+    const results = await Promise.all(kinds.map((kind) => this.#findBest([kind])));
+    return results.flatMap(({ found }) => found);
+  }
+
   async #lookForBetter(used: LinkWay): Promise<void> {
-    const { found } = await this.#findBest(rankOf(used));
+    const { found } = await this.#findBest(listBetterKinds(used));
     this.#lookAtMs = this.#after(looks, this.#lookCount++);
     if (found.length === 0 || !isSameWay(used, this.#used)) return;
     const former = this.#ways ?? [used];
@@ -114,13 +125,13 @@ export class WayKeeper {
     this.#setWays([...found, ...former]);
   }
 
-  /** Returns the ways of the best kind that answers, among the best `kindCount` kinds. */
+  /** Returns the ways of the best kind that answers, among `kinds`. */
   async #findBest(
-    kindCount: number,
+    kinds: readonly LinkWay["kind"][],
   ): Promise<{ readonly found: readonly LinkWay[]; readonly hindrance?: string | undefined }> {
     const { listWays, probe } = this.#options;
     let hindrance: string | undefined;
-    for (const kind of wayKinds.slice(0, kindCount)) {
+    for (const kind of kinds) {
       const ways = listWays().filter((way) => way.kind === kind);
       const results = await Promise.all(ways.map(probe));
       const found = ways.filter((_, index) => results[index]?.answers);
@@ -142,8 +153,8 @@ export class WayKeeper {
   }
 }
 
-function rankOf({ kind }: LinkWay): number {
-  return wayKinds.indexOf(kind);
+function listBetterKinds({ kind }: LinkWay): readonly LinkWay["kind"][] {
+  return wayKinds.slice(0, wayKinds.indexOf(kind));
 }
 
 function noWayFault(hindrance: string): Fault {
