@@ -13,11 +13,14 @@ export type ShareKind = <T extends ApiObject>(
 ) => void;
 
 export interface SliceHooks {
-  /** Additional objects for the slice of a board with these pods. They replace those of earlier extensions. */
-  objectsFor?(board: string, pods: readonly Pod[]): readonly SliceObject[];
+  /**
+   * Additional objects for the slice of a board with these pods. They replace those of earlier extensions. `podsOf` lists
+   * the pods in another board's slice.
+   */
+  objectsFor?(board: string, pods: readonly Pod[], podsOf: (board: string) => readonly Pod[]): readonly SliceObject[];
   /** Pods of other boards that this board gets too, with all that they refer to. Its agent does not run them. */
   podsHeldReady?(board: string): readonly Pod[];
-  /** The boards that hold pods of this board ready. Their slices are computed again whenever this board's is. */
+  /** The boards whose slices depend on this board's pods. They are computed again whenever this board's is. */
   boardsHoldingPodsOf?(board: string): readonly string[];
   /** Kinds of which the voter must have the latest objects before it sends a board its first slice. */
   readonly currentKinds?: readonly AnyResource[];

@@ -69,7 +69,8 @@ export function planSlice(board: string, source: SliceSource, held?: Peers): Sli
   const fleetNames = source.referenced("ConfigMap", fleetNamesMap.namespace, fleetNamesMap.name);
   if (fleetNames !== undefined) add(fullObjectForBoard(fleetNames));
   const pods = listPodsOfSlice(board, source);
-  for (const hooks of source.hooks) hooks.objectsFor?.(board, pods).forEach(add);
+  const podsOf = (other: string) => listPodsOfSlice(other, source);
+  for (const hooks of source.hooks) hooks.objectsFor?.(board, pods, podsOf).forEach(add);
   for (const stored of pods) {
     const pod = source.hooks.reduce((adapted, { adaptPod }) => adaptPod?.(adapted) ?? adapted, stored);
     add(podForBoard(pod));

@@ -47,7 +47,7 @@ async function readSavedPaths(board: string): Promise<unknown[]> {
   const pods = informers.for(podResource).cache;
   await eventually("the objects are read", () => isTouched && pods.size > 0);
   const own = Array.from(pods.values()).filter(({ spec }) => spec.nodeName === board);
-  return (hooks.objectsFor?.(board, own) ?? []).flatMap((object: Loose) => object.paths);
+  return (hooks.objectsFor?.(board, own, () => []) ?? []).flatMap((object: Loose) => object.paths);
 }
 
 const saved = { path: "/srv/data", board: "shed", schedule: "nightly" };

@@ -1,8 +1,9 @@
 /** Tells the boards of metered sites who fetches registries' layers for them, and those fetchers from which repositories. */
 import { nodeResource } from "../../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
 import { repositoryOf } from "../../../api/rules/images/image-name.ts";
 import type { SliceContext } from "../../../boards/slice-extension.ts";
+import type { SliceHooks } from "../../../boards/slice-hooks.ts";
 import { oldAndNewObjects } from "../../../client/define-controller.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { sameJson } from "../../../lib/same-json.ts";
@@ -10,13 +11,12 @@ import type { SliceObject } from "../../../protocol/board-link.ts";
 import { type ImageFetchers, imageFetchersKey } from "../contract/image-fetchers.ts";
 import { type FetcherPlan, listFetcherFacts, planFetchers } from "./plan-fetchers.ts";
 
-/** Returns the objects for a board's slice: none in a fleet without a metered board. */
+/** Adds nothing to the slices of a fleet without a metered board. */
 export function fetcherSlices(
   { informers, touch }: SliceContext,
   listRegistryImages: (pod: Pod) => readonly string[],
-): (board: string) => readonly SliceObject[] {
+): Required<Pick<SliceHooks, "objectsFor" | "boardsHoldingPodsOf">> {
   const nodes = informers.for(nodeResource);
-  const pods = informers.for(podResource);
   let plan: FetcherPlan | undefined;
   nodes.onChange((change) => {
     const facts = oldAndNewObjects(change).map(listFetcherFacts);
@@ -28,19 +28,17 @@ export function fetcherSlices(
       : before.metered.union(plan.metered);
     if (askers.size > 0) touch([...askers, ...[...before.fetchers, ...plan.fetchers].map(({ name }) => name)]);
   });
-  pods.onChange(({ object }) => {
-    if (plan?.metered.has(object.spec.nodeName ?? "")) touch(plan.fetchers.map(({ name }) => name));
-  });
-  return (board) => {
-    plan ??= planFetchers([...nodes.cache.values()]);
-    const { metered, fetchers } = plan;
-    if (metered.has(board)) return [toSliceObject({ fetchers, repositories: [] })];
-    if (!fetchers.some(({ name }) => name === board)) return [];
-    const images = Array.from(pods.cache.values())
-      .filter(({ spec }) => metered.has(spec.nodeName ?? ""))
-      .flatMap(listRegistryImages);
-    const repositories = [...new Set([...new Set(images)].map(repositoryOf))].sort();
-    return repositories.length === 0 ? [] : [toSliceObject({ fetchers: [], repositories })];
+  return {
+    boardsHoldingPodsOf: (board) => (plan?.metered.has(board) ? plan.fetchers.map(({ name }) => name) : []),
+    objectsFor(board, _, podsOf) {
+      plan ??= planFetchers([...nodes.cache.values()]);
+      const { metered, fetchers } = plan;
+      if (metered.has(board)) return [toSliceObject({ fetchers, repositories: [] })];
+      if (!fetchers.some(({ name }) => name === board)) return [];
+      const images = Array.from(metered).flatMap(podsOf).flatMap(listRegistryImages);
+      const repositories = [...new Set([...new Set(images)].map(repositoryOf))].sort();
+      return repositories.length === 0 ? [] : [toSliceObject({ fetchers: [], repositories })];
+    },
   };
 }
 

@@ -69,10 +69,10 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
   configMaps.onChange(({ key }) => {
     if (key === settingsKey) touchAll();
   });
-  const fetcherObjectsFor = fetcherSlices(context, (pod) =>
+  const fetching = fetcherSlices(context, (pod) =>
     listImageNames(pod).filter((name) => pinner.findLoadedImage(name) === undefined),
   );
-  const objectsFor = (board: string, pods: readonly Pod[]) => {
+  const objectsFor: typeof fetching.objectsFor = (board, pods, podsOf) => {
     const settings = configMaps.cache.get(settingsKey);
     const named =
       images.cache.size === 0
@@ -84,12 +84,13 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
       ...(settings ? [fullObjectForBoard(settings)] : []),
       ...loaded.map(toSliceImage),
       ...pinned.map(toSlicePin),
-      ...fetcherObjectsFor(board),
+      ...fetching.objectsFor(board, pods, podsOf),
     ];
   };
   const answering = { ...context, pinner, pods: allPods };
   return {
     objectsFor,
+    boardsHoldingPodsOf: fetching.boardsHoldingPodsOf,
     reportedAnnotations: [storedImagesAnnotation, meteredAnnotation, imageCostsAnnotation],
     answers: {
       image: (board, body, signal) =>
