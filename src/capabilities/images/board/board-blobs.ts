@@ -51,6 +51,8 @@ export interface BoardImagesOptions {
   readonly emptyTrash?: (bytes: number) => Promise<void>;
   /** The size of the board's trash on a file system. */
   readonly countTrashBytes?: (device: number | undefined) => Promise<number>;
+  /** Whether the board keeps its trash and its unused images, once these bytes are in `directory`. */
+  readonly willStay: (bytes: number) => Promise<boolean>;
   /** Called for each chunk that is received or sent. */
   readonly onMoved: (bytes: number, counterpart: TransferEndpoint) => void;
   /** Called when the download of a build has ended, if it has used the uplink. */

@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { z } from "zod";
 import type { MakeSpace, Traffic } from "../../../agent/agent-services.ts";
 import type { BoardSlice } from "../../../agent/desired-state.ts";
+import { freeSpaceOf } from "../../../agent/disk/free-space.ts";
 import type { SpareSpace } from "../../../agent/disk/spare-space.ts";
 import { isEngineAway } from "../../../agent/engine/engine-away.ts";
 import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
@@ -23,6 +24,7 @@ import { gatewayOf } from "../../../network/render/links.ts";
 import type { BoardPartContext } from "../../../platform/board/board-part.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { bufferCollector } from "../../../platform/host/heap-tuning.ts";
+import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
 import type { StreamEndpoint } from "../../../protocol/board-streams/stream-endpoint.ts";
 import type { BoardView, BuildCost } from "../board/board-blobs.ts";
 import { BoardImages } from "../board/board-images.ts";
@@ -100,6 +102,7 @@ export class ImageWork {
       engine: await openImageStore(socketPath),
       emptyTrash: async (bytes) => void (await services.makeSpace?.(dirname(directory), bytes)),
       countTrashBytes: async (device) => (await services.trash?.countBytes(device)) ?? 0,
+      willStay: async (bytes) => freeSpaceOf(context.upkeep).willStay(await readDiskSpace(dirname(directory)), bytes),
       neighbours: meshNeighbours(() => work.#server?.address, blobPort, boardRelays(context)),
       openRepository: async (reference, credentials) =>
         registryRepository(reference, credentials, view().settings, await readEngineNetwork(socketPath)),

@@ -186,6 +186,7 @@ export class BlobTransfer {
     return this.#board
       .view()
       .peers.filter(({ name }) => names.includes(name) && !this.#excludedPeers.has(name))
+      .toSorted((one, other) => names.indexOf(one.name) - names.indexOf(other.name))
       .toSorted((one, other) => Number(other.isOnSite) - Number(one.isOnSite));
   }
 

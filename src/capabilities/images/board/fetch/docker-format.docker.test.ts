@@ -48,6 +48,7 @@ it.each([
     view: () => ({ peers: [], shares: false, sharesWithOtherSites: false, fetchers: [], repositories: [], settings }),
     programPath: process.execPath,
     unpackWith,
+    willStay: async () => true,
     onCost: () => {},
     onMoved: () => {},
     onChange: () => {},

@@ -108,6 +108,17 @@ async function load(image: MadeImage) {
   return { ...index, image: "shop:1", holders: [sender.name] };
 }
 
+async function runLoaded(boards: readonly TestBoard[], image: MadeImage, holders = [sender.name]) {
+  const request = { build: { origin: "loaded", ...(await load(image)) } as const, holders: () => holders };
+  return measureCost(boards, (board) => pull(board, "shop:1", request));
+}
+
+/** Fails like a connection that has been silent for two minutes. */
+async function cut(): Promise<never> {
+  site.skippedMs += 120_000;
+  throw new Error("cut");
+}
+
 const store = (board: TestBoard, build: Awaited<ReturnType<typeof load>>) =>
   expect.poll(async () => (await board.images.setStoredBuilds([build])).whole).toHaveLength(1);
 
@@ -136,13 +147,8 @@ it("many sites with the same base cost the sender one download and one differenc
 });
 
 it("a loaded image reaches a site as a difference to the engine's, and a storing board gets the original blob", async () => {
-  const runLoaded = async (image: MadeImage) => {
-    const build = await load(image);
-    const request = { build: { origin: "loaded", ...build } as const, holders: () => build.holders };
-    return measureCost([first, second], (board) => pull(board, "shop:1", request));
-  };
-  await runLoaded(one);
-  expect(await runLoaded(two)).toBeLessThan(fewBytes);
+  await runLoaded([first, second], one);
+  expect(await runLoaded([first, second], two)).toBeLessThan(fewBytes);
   const keeper = await addMetered("attic");
   await store(keeper, await load(two));
   const build = await load(three);
@@ -191,6 +197,71 @@ it("a difference that a power cut has interrupted goes on from its last byte", a
   expect(starts).toEqual([0, 100_000]);
 });
 
+it("one lost connection after a long wait for the sender does not cost the whole layer", async () => {
+  await update([first], one);
+  const answers = [async () => ({ state: "working" }) as const, cut];
+  changeSender((real) => ({ prepareDifference: (...args) => answers.shift()?.() ?? real.prepareDifference(...args) }));
+  expect(await update([first], two)).toBeLessThan(fewBytes);
+});
+
+it("a site waits its turn at a sender that has too many readers", async () => {
+  await update([first], one);
+  const refusals = [cut, cut];
+  changeSender((real) => ({ read: (...args) => refusals.shift()?.() ?? real.read(...args) }));
+  expect(await update([first], two)).toBeLessThan(fewBytes);
+});
+
+it("a loaded layer is not begun whole while its holders are out of reach, but if only differences fail", async () => {
+  await runLoaded([first], one);
+  changeSender(() => ({ prepareDifference: cut, offer: cut }));
+  await expect(runLoaded([first], two)).rejects.toMatchObject({ failure: "unreachable" });
+  changeSender(() => ({}));
+  expect(await runLoaded([first], two)).toBeLessThan(fewBytes);
+  changeSender(() => ({ prepareDifference: cut }));
+  expect(await runLoaded([first], three)).toBeGreaterThan(wholeBytes);
+});
+
+it("a site finds the one sender among many holders that make no difference", async () => {
+  await runLoaded([first], one);
+  changeSender(() => ({}));
+  const service = { ...sender.service, prepareDifference: async () => undefined };
+  const holders = [];
+  while (holders.length < 17) holders.push(Object.assign(await addMetered("field"), { service }).name);
+  expect(await runLoaded([first], two, [...holders, sender.name])).toBeLessThan(fewBytes);
+});
+
+it("a sender that loses the description of the base is sent it only three times", async () => {
+  await update([first], one);
+  let descriptions = 0;
+  changeSender((real) => ({
+    async prepareDifference(address, question, body) {
+      const request = await collectBytes(body);
+      if (request.includes('"bytes"')) descriptions += 1;
+      if (request.includes('"base"')) return { state: "undescribed" };
+      return real.prepareDifference(address, question, Readable.from([request]));
+    },
+  }));
+  expect(await update([first], two)).toBeGreaterThan(wholeBytes);
+  expect(descriptions).toBe(3);
+});
+
+it("an image without a base does not wait for another's difference", async () => {
+  await update([first], one);
+  const asked = Promise.withResolvers<void>();
+  changeSender(() => ({
+    async prepareDifference() {
+      asked.resolve();
+      return { state: "working" };
+    },
+  }));
+  const updated = run(first, two);
+  await asked.promise;
+  registry.put("other", three);
+  await pull(first, `${registry.host}/other:other`);
+  changeSender(() => ({}));
+  await updated;
+});
+
 it("a layer with little in common is sent whole", async () => {
   await update([first], one);
   const other = await version("2", [file("other", text("other", 2_000_000))]);
@@ -201,6 +272,7 @@ it("a layer with little in common is sent whole", async () => {
 it.each<[string, () => unknown]>([
   ["the sender is of an earlier release", () => changeSender(() => ({ prepareDifference: async () => undefined }))],
   ["no pod at a metered site uses the repository", () => sender.fetching.repositories.pop()],
+  ["it would cost the sender its trash or its own images", () => Object.assign(sender, { spareBytes: 1_000 })],
   ["the base is gone", () => first.engine.images.clear()],
   ["the base is damaged", () => first.engine.layers.forEach((layer) => void layer.fill(7))],
   [

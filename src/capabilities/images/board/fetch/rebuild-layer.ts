@@ -4,7 +4,7 @@
  */
 import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { FetchError } from "../../../../agent/ports/images.ts";
+import { doublingMs } from "../../../../lib/backoff.ts";
 import { delay } from "../../../../lib/clock.ts";
 import { countBytes } from "../../../../lib/counted.ts";
 import { messageOf } from "../../../../lib/errors.ts";
@@ -26,18 +26,24 @@ interface Sender {
 
 /** Senders that are out of reach are asked again for this long, so that a short cut does not cost the whole layer. */
 const unreachableMsMax = 60_000;
-const retryMs = 3_000;
-/** How long one sender may work on an answer. It may have to fetch the layer, and to serve other sites first. */
+const retries = { delayMsMin: 3_000, delayMsMax: 30_000 };
+/** How long a sender may answer without giving a byte. It may have to fetch the layer, and to serve other sites first. */
 const workingMsMax = 25 * 60_000;
-const sendersMax = 16;
+/** How often one sender gets the description of the base, which costs the uplink up to some MB. */
+const descriptionsMax = 3;
 /** No real layer grows more by unpacking. This bounds the work on a wrong difference. */
 const growthMax = 100;
 
-/** Returns whether the board now has the layer, or a stand-in for it. Throws only the signal's reason. */
+/**
+ * Returns whether the board now has the layer, or a stand-in for it. Throws the signal's reason, and `FetchError` if the
+ * whole layer is out of reach too.
+ */
 export async function rebuildLayer(transfer: LayerTransfer): Promise<boolean> {
   const { board, layer, signal } = transfer;
   if (listSenders(transfer).length === 0) return false;
   try {
+    // A layer without a base must not wait for its turn. The base may be gone by then, so it is looked up again.
+    if ((await findBase(board, layer, signal)) === undefined) return false;
     return await board.rebuilds.run("", async () => {
       const source = await findBase(board, layer, signal);
       if (source === undefined) return false;
@@ -46,20 +52,29 @@ export async function rebuildLayer(transfer: LayerTransfer): Promise<boolean> {
     });
   } catch (thrown) {
     signal.throwIfAborted();
+    // Otherwise the whole layer would begin to travel at the moment when the uplink returns.
+    if (isFetchFailure(thrown, "unreachable") && !(await mayComeWhole(transfer))) throw thrown;
     const { image, digest } = layer;
     board.log.warn("cannot get a layer as a difference, fetching it whole", { image, digest, why: messageOf(thrown) });
     return false;
   }
 }
 
+/** A registry may answer while no sender does. A loaded layer comes only from its senders. */
+async function mayComeWhole(transfer: LayerTransfer): Promise<boolean> {
+  const { board, layer, origin, signal } = transfer;
+  if (origin.type === "registry") return true;
+  for (const { peer } of listSenders(transfer)) {
+    const offer = board.neighbours.ask(peer, questionFor(transfer, layer.digest), false, signal);
+    if ((await offer.catch(() => undefined)) !== undefined) return true;
+  }
+  return false;
+}
+
 function listSenders({ board, origin }: LayerTransfer): readonly Sender[] {
   const { peers, fetchers } = board.view();
   const findPeer = (name: string) => peers.filter((peer) => peer.name === name && !peer.isOnSite);
-  if (origin.type === "holders")
-    return origin
-      .names()
-      .flatMap((name) => findPeer(name).map((peer) => ({ peer })))
-      .slice(0, sendersMax);
+  if (origin.type === "holders") return origin.names().flatMap((name) => findPeer(name).map((peer) => ({ peer })));
   const { source } = origin;
   return fetchers.flatMap(({ name, isVoter }) =>
     findPeer(name).map((peer) => ({ peer, source: isVoter ? source : { ...source, credentials: [] } })),
@@ -81,40 +96,54 @@ class LayerRebuild implements AsyncDisposable {
   /** The list and the difference. They stay on disk if the transfer is interrupted, so that it can resume. */
   readonly #downloads: Set<string> & Disposable;
   #collected: { readonly list: string; readonly base: CollectedBase | undefined } | undefined;
+  /** How often each sender was sent the description of the base. */
+  readonly #descriptions = new Map<string, number>();
   #movedBytes = 0;
+  #movedAtMs: number;
+  /** The time of the first failure since a sender's last answer or byte. */
+  #silentSinceMs: number | undefined;
 
   constructor(transfer: LayerTransfer, source: BaseSource, scratch: string) {
     this.#transfer = transfer;
     this.#source = source;
     this.#scratch = scratch;
+    this.#movedAtMs = transfer.board.clock.monotonicMs();
     this.#downloads = transfer.board.uses.protectBlobs();
   }
 
   async run(): Promise<boolean> {
     const { board, stats, signal } = this.#transfer;
+    const { clock } = board;
     const refused = new Set<string>();
-    let failure: unknown;
-    let movedAtMs = board.clock.monotonicMs();
-    for (;;) {
-      const senders = listSenders(this.#transfer).filter(({ peer }) => !refused.has(peer.name));
-      if (senders.length === 0) throw failure;
-      for (const sender of senders) {
-        const before = this.#movedBytes;
+    const listWilling = () => listSenders(this.#transfer).filter(({ peer }) => !refused.has(peer.name));
+    let refusal = new SenderRefusal("no board of another site has the layer");
+    let interruption: unknown;
+    for (let round = 0; ; round += 1) {
+      for (const sender of listWilling()) {
         try {
           const isRebuilt = await this.#rebuildFrom(sender);
           for (const digest of this.#downloads) await board.store.remove(digest);
           return isRebuilt;
         } catch (thrown) {
-          failure = thrown;
-          if (thrown instanceof SenderRefusal) refused.add(sender.peer.name);
-          else if (isFetchFailure(thrown, "unreachable")) stats.reportInterruption(thrown.message);
-          else throw thrown;
+          if (thrown instanceof SenderRefusal) {
+            refused.add(sender.peer.name);
+            refusal = thrown;
+          } else if (isFetchFailure(thrown, "unreachable")) {
+            stats.reportInterruption(thrown.message);
+            interruption = thrown;
+            this.#silentSinceMs ??= clock.monotonicMs();
+          } else throw thrown;
         }
-        if (this.#movedBytes > before) movedAtMs = board.clock.monotonicMs();
-        if (board.clock.monotonicMs() - movedAtMs > unreachableMsMax) throw failure;
       }
-      if (senders.some(({ peer }) => !refused.has(peer.name))) await delay(board.clock, retryMs, signal);
+      if (listWilling().length === 0) throw refusal;
+      if (this.#hasWaitedEnough()) throw interruption;
+      await delay(clock, doublingMs(retries, round), signal);
     }
+  }
+
+  #hasWaitedEnough(): boolean {
+    const nowMs = this.#transfer.board.clock.monotonicMs();
+    return nowMs - (this.#silentSinceMs ?? nowMs) > unreachableMsMax || nowMs - this.#movedAtMs > workingMsMax;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -170,20 +199,23 @@ class LayerRebuild implements AsyncDisposable {
     let answer: DifferenceAnswer | undefined;
     do {
       const body = answer?.state === "undescribed" ? description : undefined;
+      if (answer?.state === "undescribed") this.#countDescription(peer, body?.length ?? 0);
       answer = await board.neighbours.askForDifference(peer, question, request, body, signal);
-      if (body !== undefined) this.#countBytes(body.length, peer);
+      this.#silentSinceMs = undefined;
       if (answer?.state === "ready") return answer;
       if (answer?.state === "whole") return undefined;
       if (answer === undefined) throw new SenderRefusal(`${peer.name} makes no difference for this layer`);
       if (answer.state === "failed") throw new SenderRefusal(`${peer.name}: ${answer.why}`);
-      if (answer.state === "undescribed" && (body !== undefined || description === undefined))
-        throw new FetchError("unreachable", `${peer.name} has not received the description of the base`);
       if (answer.state === "working") await delay(board.clock, 500, signal);
     } while (board.clock.monotonicMs() - startMs < workingMsMax);
     throw new SenderRefusal(`${peer.name} takes too long`);
   }
 
-  #countBytes(bytes: number, peer: Peer): void {
+  /** Throws if the sender has had its share of descriptions. */
+  #countDescription(peer: Peer, bytes: number): void {
+    const count = this.#descriptions.get(peer.name) ?? 0;
+    if (count === descriptionsMax) throw new SenderRefusal(`${peer.name} loses the description of the base`);
+    this.#descriptions.set(peer.name, count + 1);
     this.#transfer.board.onMoved(bytes, "otherSite");
     this.#transfer.stats.recordBytes(bytes, peer.name, "otherSite");
   }
@@ -196,6 +228,8 @@ class LayerRebuild implements AsyncDisposable {
     const question = { ...questionFor(this.#transfer, layer.digest), product: product.digest };
     await downloadFromPeer(this.#transfer, peer, question, product, (bytes) => {
       this.#movedBytes += bytes;
+      this.#movedAtMs = board.clock.monotonicMs();
+      this.#silentSinceMs = undefined;
     });
     return board.store.pathOf(product.digest);
   }

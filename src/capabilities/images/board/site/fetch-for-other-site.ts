@@ -6,7 +6,6 @@ import type { BoardBlobs } from "../board-blobs.ts";
 import { limitBytes, writeAndHashFile } from "../bytes.ts";
 import { openRegistryOrigin } from "../fetch/registry-origin.ts";
 import type { Blob } from "../ports.ts";
-import { hasSpareSpace } from "../store/unpack-blob.ts";
 
 const fetchMsMax = 30 * 60_000;
 
@@ -18,7 +17,7 @@ export async function fetchForOtherSite(board: BoardBlobs, blob: Blob, source: R
   const { store, catalogue, downloadPace, onMoved } = board;
   const { reference } = source;
   const { digest, size } = blob;
-  if (!(await hasSpareSpace(board, size))) throw new Error("its disk has too little space");
+  if (!(await board.willStay(size))) throw new Error("its disk has too little space");
   const credentials = (name: string) => (repositoryOf(name) === repositoryOf(reference) ? source.credentials : []);
   const { repository, keys } = await openRegistryOrigin(board, { reference, credentials });
   const signal = AbortSignal.timeout(fetchMsMax);

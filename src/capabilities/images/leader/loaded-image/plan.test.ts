@@ -115,3 +115,7 @@ it("passes over a board whose release takes no loaded image, and names it if a c
     "1 of 2: boards of a release before 0.5.0 take no copy; upgrade a",
   );
 });
+
+it("lists the holders that give to other sites before the metered ones", () => {
+  expect(plan(["a metered has", "b metered has", "c has"], settled).builds?.[0]?.holders).toEqual(["c", "a", "b"]);
+});

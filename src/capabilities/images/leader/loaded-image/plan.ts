@@ -38,10 +38,12 @@ export function planStoringBoards({ metadata, spec, status }: LoadedImage, facts
   const boards = facts.nodes.map((node) => summarizeBoard(node, facts)).sort((a, b) => (a.name < b.name ? -1 : 1));
   const sizes = new Map([spec, ...facts.pins.map((pin) => pin.spec)].map(({ digest, size }) => [digest, size]));
   const hasBuild = (board: Board, digest = spec.digest) => board.stored.includes(shortDigest(digest));
+  // Boards ask the holders in this order, and a metered one refuses other sites.
+  const sharersFirst = boards.toSorted((a, b) => Number(b.shares) - Number(a.shares));
   const builds: StoredBuild[] = Array.from(sizes, ([digest, size]) => ({
     digest,
     size,
-    holders: boardNames(boards.filter((board) => hasBuild(board, digest))),
+    holders: boardNames(sharersFirst.filter((board) => hasBuild(board, digest))),
     ...findSourceDigests({ spec, status }, digest),
   }));
   const isNew = status.builds?.[0]?.digest !== spec.digest;

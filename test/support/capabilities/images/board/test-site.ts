@@ -106,6 +106,8 @@ export interface TestBoard {
   readonly costs: BuildCost[];
   /** The size of the trash on the engine's disk. */
   trashBytes: number;
+  /** The bytes that fit on the disk before the board removes spare data. */
+  spareBytes: number;
   /** The service that other boards call. A test may replace it. */
   service: BlobService;
 }
@@ -116,12 +118,14 @@ export class TestSite implements AsyncDisposable {
   network = plainNetwork;
   /** How many times faster than real time the boards' waits pass. */
   speed = 20;
+  /** Time that the boards' clocks have jumped forward. */
+  skippedMs = 0;
   readonly #stack = new AsyncDisposableStack();
   #port = 0;
 
   readonly #clock: Clock = {
     now: () => fleetDate(0),
-    monotonicMs: () => performance.now() * this.speed,
+    monotonicMs: () => performance.now() * this.speed + this.skippedMs,
     after: (delayMs, action) => systemClock.after(delayMs / this.speed, action),
   };
 
@@ -164,6 +168,7 @@ export class TestSite implements AsyncDisposable {
         engine.freeBytes += board.trashBytes;
         board.trashBytes = 0;
       },
+      willStay: async (bytes) => bytes < board.spareBytes,
       onMoved: () => {},
       onCost: (cost) => board.costs.push(cost),
       onChange: () => {},
@@ -179,6 +184,7 @@ export class TestSite implements AsyncDisposable {
       fetching: { fetchers: [], repositories: [] },
       costs: [],
       trashBytes: 0,
+      spareBytes: 1e12,
       service: images.service,
     };
     const service: BlobService = {
