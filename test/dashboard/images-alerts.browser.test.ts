@@ -1,6 +1,7 @@
 /** The pages for alerts, images and updates, against a real API server without a leader. */
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
+import { jobsPath } from "../support/capabilities/board-jobs/sample-results.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
 import { openView } from "./open-view.ts";
@@ -83,9 +84,12 @@ it("changes a receiver without its address, and replaces the address on request"
 });
 
 it("names the applications of an image before it removes the image", async () => {
+  const template = { spec: { restartPolicy: "Never", containers: [{ name: "run", image: "greenhouse:2.1" }] } };
+  await fixture.create(jobsPath, { metadata: { name: "water" }, spec: { template } });
   await open("#/images");
+  await page.getByRole("row", { name: "farm/greenhouse" }).getByRole("link", { name: "water" }).waitFor();
   await page.getByRole("row", { name: "farm/greenhouse" }).getByRole("button", { name: "Remove" }).click();
-  await page.getByText("It is used by farm/greenhouse on 1 board.").waitFor();
+  await page.getByText("It is used by water, farm/greenhouse on 1 board.").waitFor();
   await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
   await page.getByRole("row", { name: "farm/greenhouse" }).waitFor({ state: "detached" });
   expect((await read("/apis/bramble.io/v1/loadedimages")).items).toHaveLength(1);

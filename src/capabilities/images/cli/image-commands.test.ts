@@ -30,12 +30,17 @@ it("lists the message about an image's copies without its control characters", a
   expect(out + err).toMatch(/^shop:1 .* 1 of 2: b2 is full$/m);
 });
 
-it("warns when it removes an image that a pod still runs, or a CronJob names", async () => {
+it("warns when it removes an image that a pod still runs, or a CronJob or a BoardJob names", async () => {
   const { spec, ...pod } = makePod("till", { spec: { nodeName: "b1" } });
   const running = { ...pod, spec: { ...spec, containers: [{ name: "main", image: "shop:1" }] } };
   const jobTemplate = { spec: { template: { metadata: {}, spec: running.spec } } };
   const report = { metadata: { name: "report", namespace: "default" }, spec: { schedule: "@daily", jobTemplate } };
-  const itemsAt = (path: string) => (path.endsWith("/pods") ? [running] : path.endsWith("/cronjobs") ? [report] : []);
+  const boardJobs = Object.entries({ water: running.spec, other: spec }).map(([name, own]) => ({
+    metadata: { name, namespace: "farm" },
+    spec: { template: { spec: own } },
+  }));
+  const lists: Record<string, object[]> = { pods: [running], cronjobs: [report], boardjobs: boardJobs };
+  const itemsAt = (path: string) => lists[path.split("/").at(-1) ?? ""] ?? [];
   const api: ApiTransport = {
     request: async ({ path }) => ({
       status: 200,
@@ -45,6 +50,8 @@ it("warns when it removes an image that a pod still runs, or a CronJob names", a
   };
   const actions = { connect: async () => connectionTo(api) };
   const { out, err } = await brambleCommand("image remove shop:1", { actions });
-  expect(err).toContain("Warning: shop:1 is in use. It is used by default/till on 1 board, default/report.");
+  expect(err).toContain(
+    "Warning: shop:1 is in use. It is used by default/till on 1 board, default/report, farm/water.",
+  );
   expect(out).toBe("shop:1 is removed\n");
 });

@@ -14,12 +14,14 @@ import { nameParser } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
+import { successBody } from "../../../client/reply.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { buildImageRows, type ImageRow } from "../contract/image-rows.ts";
 import { describeRemovalRisk, type ImageUser, listLoadedNames } from "../contract/image-use.ts";
+import { listBoardJobImages } from "../contract/list-board-job-images.ts";
 import { copiesMax, defaultCopies, type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
 import { restingSpecOf, workloadResources } from "../contract/resting-workloads.ts";
 import type { ImageActions } from "./image-actions.ts";
@@ -100,7 +102,7 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
     });
 }
 
-/** The pods that use the image, also those on offline boards. Empty for a user who may not list pods. */
+/** The pods and workloads that use the image, also on offline boards, as far as the user may list them. */
 async function listUsers(client: ApiClient, loaded: LoadedImage): Promise<readonly ImageUser[]> {
   const names = listLoadedNames(loaded);
   const usesImage = (spec: Pod["spec"] | undefined) =>
@@ -108,6 +110,7 @@ async function listUsers(client: ApiClient, loaded: LoadedImage): Promise<readon
   const unlessForbidden = ignoreStatus(httpStatus.forbidden);
   const pods = await client.list(podResource).catch(unlessForbidden);
   const workloads = await Promise.all(workloadResources.map((kind) => client.list(kind).catch(unlessForbidden)));
+  const ofJobs = await listBoardJobImages(async (request) => successBody(await client.transport.request(request)));
   return [
     ...(pods?.items ?? [])
       .filter((pod) => !isPodFinished(pod) && usesImage(pod.spec))
@@ -119,6 +122,9 @@ async function listUsers(client: ApiClient, loaded: LoadedImage): Promise<readon
       .flatMap((list) => list?.items ?? [])
       .filter((workload) => usesImage(restingSpecOf(workload)))
       .map(({ metadata }) => ({ name: `${metadata.namespace}/${metadata.name}` })),
+    ...ofJobs
+      .filter(({ image }) => names.includes(fullImageName(image)))
+      .map(({ namespace, name }) => ({ name: `${namespace}/${name}` })),
   ];
 }
 

@@ -9,6 +9,7 @@ import { formatBytes, formatCount } from "../../../dashboard/state/format-values
 import { pods, session, workloads } from "../../../dashboard/store.ts";
 import type { ImageRow } from "../contract/image-rows.ts";
 import { describeRemovalRisk, listLoadedNames } from "../contract/image-use.ts";
+import type { BoardJobImage } from "../contract/list-board-job-images.ts";
 import type { LoadedImage } from "../contract/loaded-image.ts";
 import { copiedCondition } from "../contract/loaded-image-copies.ts";
 import { indexImageUsers, type LinkedUser } from "./index-image-users.ts";
@@ -17,6 +18,7 @@ interface ImageTableProps {
   readonly label: string;
   readonly rows: readonly ImageRow[];
   readonly images: readonly LoadedImage[];
+  readonly ofJobs: readonly BoardJobImage[];
   readonly onRemoved: () => void;
 }
 
@@ -24,9 +26,9 @@ const shownMax = 200;
 /** With more boards or applications than this, a cell shows their number. */
 const namesMax = 4;
 
-export function ImageTable({ label, rows, images, onRemoved }: ImageTableProps) {
+export function ImageTable({ label, rows, images, ofJobs, onRemoved }: ImageTableProps) {
   const mayDeploy = useIsAllowed({ verb: "create", group: "apps", resource: "deployments" });
-  const usersOf = indexImageUsers(workloads.value, pods.value.values());
+  const usersOf = indexImageUsers(workloads.value, pods.value.values(), ofJobs);
   const showRow = (row: ImageRow) => {
     const fullName = fullImageName(row.image);
     const loaded = row.loaded && images.find(({ spec }) => spec.image === fullName);

@@ -7,6 +7,7 @@ import { Filter, Nothing, Page } from "../../../dashboard/parts/page.tsx";
 import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { sortByName } from "../../../dashboard/state/by-name.ts";
 import { buildImageRows } from "../contract/image-rows.ts";
+import { listBoardJobImages } from "../contract/list-board-job-images.ts";
 import type { LoadedImage } from "../contract/loaded-image.ts";
 import { isReleaseImage } from "../contract/release-image.ts";
 import { ImageTable } from "./image-table.tsx";
@@ -21,6 +22,7 @@ export function ImagesView() {
   );
   // The Nodes of a large fleet have megabytes.
   const nodes = useAnswer((api) => api.listItems<Node>(apiPath({ resource: "nodes" })), "", 60_000);
+  const ofJobs = useAnswer((api) => listBoardJobImages(api.send), "", 60_000).value ?? [];
   const wanted = filter.value.trim().toLowerCase();
   const showTables = (all: readonly LoadedImage[]) => {
     // An upgrade carries its files in LoadedImages, which are no images for applications.
@@ -32,7 +34,15 @@ export function ImagesView() {
     const showTable = (label: string, isLoaded: boolean, none: string) => {
       const shown = rows.filter((row) => (row.loaded !== undefined) === isLoaded);
       if (shown.length === 0) return <Nothing>{wanted === "" ? none : "No images match."}</Nothing>;
-      return <ImageTable label={label} rows={shown} images={images} onRemoved={() => (removals.value += 1)} />;
+      return (
+        <ImageTable
+          label={label}
+          rows={shown}
+          images={images}
+          ofJobs={ofJobs}
+          onRemoved={() => (removals.value += 1)}
+        />
+      );
     };
     return (
       <>

@@ -4,6 +4,7 @@ import { hrefOf } from "../../../dashboard/routes.ts";
 import type { PodState, WorkloadState } from "../../../dashboard/state/fleet-state.ts";
 import { omitDefaultNamespace } from "../../../dashboard/state/omit-default-namespace.ts";
 import type { ImageUser } from "../contract/image-use.ts";
+import type { BoardJobImage } from "../contract/list-board-job-images.ts";
 
 export interface LinkedUser extends ImageUser {
   readonly href: string;
@@ -13,6 +14,7 @@ export interface LinkedUser extends ImageUser {
 export function indexImageUsers(
   workloads: ReadonlyMap<string, WorkloadState>,
   pods: Iterable<PodState>,
+  ofJobs: readonly BoardJobImage[],
 ): ReadonlyMap<string, readonly LinkedUser[]> {
   const hasSiblings = createSiblingTest(workloads.values());
   const linkWorkload = (workload: WorkloadState) => {
@@ -25,6 +27,10 @@ export function indexImageUsers(
   const uses: (LinkedUser & { readonly image: string })[] = [];
   for (const workload of workloads.values())
     for (const image of workload.images) uses.push({ ...linkWorkload(workload), image });
+  for (const { namespace, name, image } of ofJobs) {
+    const href = hrefOf({ view: "added", name: "board-jobs", path: [namespace, name] });
+    uses.push({ name: omitDefaultNamespace(`${namespace}/${name}`), href, image });
+  }
   for (const { key, namespace, name, phase, node, owner, containers, otherImages = [] } of pods) {
     if (phase === "Succeeded" || phase === "Failed") continue;
     const workload = owner && workloads.get(`${namespace}/${owner.resource}/${owner.name}`);
