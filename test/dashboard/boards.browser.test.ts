@@ -1,6 +1,7 @@
 /** A board's page, devices and access in Chromium: wrong input, guards and rights. */
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { jobsPath, makeJob } from "../support/capabilities/board-jobs/sample-results.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
 import { addLabel, boardAnswers, fillBoard } from "./pages/board-pages.ts";
@@ -37,6 +38,7 @@ const button = (name: string, on = page) => on.getByRole("button", { name, exact
 const read = async (path: string) => (await fixture.https.fleet.get(path)).body;
 
 it("refuses a wrong label, shows the effects of a right one, and keeps a label that somebody else has added", async () => {
+  await fixture.create(jobsPath, makeJob("sweep", { nodeSelector: { matchLabels: { place: "porch" } } }));
   await open("#/boards/pi-4");
   await addLabel(page, "place", "<b>porch</b>");
   await page.getByText("The value “<b>porch</b>” is not valid").waitFor();
@@ -48,6 +50,7 @@ it("refuses a wrong label, shows the effects of a right one, and keeps a label t
   await page.getByLabel("Value", { exact: true }).last().fill("porch");
   await page.getByText("doorbell will start on pi-4.").waitFor();
   await page.getByText("pi-4 will get the values of doorbell for the group place=porch.").waitFor();
+  await page.getByText("pi-4 will get the job sweep.").waitFor();
   await button("Save labels").click();
   await page.getByText("The labels of pi-4 are saved.").waitFor();
   expect((await read("/api/v1/nodes/pi-4")).metadata.labels).toEqual({ added: "meanwhile", place: "porch" });

@@ -23,6 +23,7 @@ export const boardJobsDashboard: DashboardExtension = {
     },
   ],
   sections: {
+    labelEffects: onDemand(() => import("./job-effects.tsx").then((code) => code.JobEffects)),
     boardSettings({ board }) {
       const first = useAnswer((api) => api.listItems(apiPath({ resource }), { limit: "1" }), "").value;
       return first?.length ? <JobsOfBoard node={board.node} /> : null;
