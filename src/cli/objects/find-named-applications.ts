@@ -1,7 +1,11 @@
+import { apiPath } from "../../api/api-path.ts";
+import { isPlainObject } from "../../api/meta/schema.ts";
 import type { Application } from "../../api/rules/applications/find-applications.ts";
 import { findApplication } from "../../api/rules/applications/read-applications.ts";
+import { dnsLabel } from "../../api/validation/names.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { NamedApplications } from "./application-words.ts";
+import type { ObjectSession } from "./object-session.ts";
 
 /** Finds all before a command changes any. Throws `UsageError` if one is missing, unless `ignoreNotFound` is set. */
 export async function findNamed({ session, names, flags }: NamedApplications, ignoreNotFound = false) {
@@ -12,10 +16,21 @@ export async function findNamed({ session, names, flags }: NamedApplications, ig
   for (const name of names) {
     const application = await findApplication(session.request, namespace, name, { orOwnNamespace: !flags.namespace });
     if (application !== undefined) found.push(application);
-    else if (!ignoreNotFound)
-      throw new UsageError(
-        `there is no application ${name} in the namespace ${namespace}: see \`bramble get apps -A\``,
-      );
+    else if (!ignoreNotFound) {
+      const miss = `there is no application ${name} in the namespace ${namespace}: see \`bramble get apps -A\``;
+      throw (await explainBoardJob(session, name)) ?? new UsageError(miss);
+    }
   }
   return found;
+}
+
+/** For a name that no application has: a better error if it is a BoardJob's. Undefined also if that cannot be read. */
+export async function explainBoardJob({ request, namespace }: ObjectSession, name: string) {
+  if (namespace === undefined || dnsLabel(name) !== undefined) return undefined;
+  const path = apiPath({ resource: "boardjobs", namespace, name });
+  const found = await request({ method: "GET", path }).catch(() => undefined);
+  if (!isPlainObject(found) || found["kind"] !== "BoardJob") return undefined;
+  return new UsageError(
+    `${name} is a BoardJob, not an application: write \`boardjob/${name}\`, or see \`bramble get runs -n ${namespace} ${name}\``,
+  );
 }

@@ -6,7 +6,7 @@ import { formatTime } from "../../../api/meta/time.ts";
 import type { Run } from "../contract/run.ts";
 import type { RunEnd } from "./record.ts";
 
-/** `unique` is a text that no other pod of the board has had. */
+/** `unique` is a text that no other pod of the board has had. Its first digits must differ too: they name the pod's interface. */
 export function makeRunPod(model: Pod, jobName: string, run: Run, node: string, unique: string): Pod {
   const metadata = {
     ...model.metadata,
@@ -29,8 +29,11 @@ export function readRunEnd(pod: Pod, status: PodStatus, wasCutOff: boolean): Run
   const failed = listContainers(status).find(
     ({ name, state }) => state.terminated?.exitCode && !sidecars.some((sidecar) => sidecar.name === name),
   );
-  const { exitCode, reason = "Error" } = failed?.state.terminated ?? {};
+  const { exitCode, reason = "Error", message } = failed?.state.terminated ?? {};
   if (failed === undefined || (wasCutOff && exitCode === 137 && reason !== "OOMKilled")) return interruption;
+  // Only here is the message the engine's, and not the container's own output.
+  if (reason === "StartError" && message !== undefined)
+    return { outcome: "Failed", exitCode, message: `the container ${failed.name} could not start: ${message}` };
   const cause = reason === "Error" ? "" : ` (${reason})`;
   return {
     outcome: "Failed",

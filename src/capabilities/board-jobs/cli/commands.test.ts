@@ -84,7 +84,8 @@ describe("create boardjob", () => {
   });
 
   it.each([
-    ["--schedule daily", "--schedule is wrong"],
+    ["--schedule 6:00", "give minute, hour, day, month and weekday"],
+    ["--schedule CRON_TZ=UTC", "give that with --time-zone"],
     ["--schedule @daily --time-zone Mars/Olympus", "spec.timeZone"],
     ["--time-zone UTC", "--time-zone needs --schedule"],
     ["--schedule @daily --rollout-policy gradual", "cannot be used with"],
@@ -198,6 +199,11 @@ describe("a job that runs once", () => {
     expect((await bramble("wait boardjob/tidy --for condition=Complete --timeout 0")).code).toBe(0);
   });
 
+  it("says once that no board is selected", async () => {
+    await setStatus("tidy", { phase: "Running", message: "no board is selected", boards: [] });
+    expect((await bramble("rollout status boardjob/tidy --watch false")).out).toBe("Running: no board is selected\n");
+  });
+
   it.each([
     { phase: "Halted", boards: [group("Failed", "pi-1"), group("Held", "pi-2")] },
     { phase: "Failed", boards: [group("Failed", "pi-1"), group("Succeeded", "pi-2")] },
@@ -207,6 +213,13 @@ describe("a job that runs once", () => {
     expect(said).toMatchObject({ code: 1, err: expect.stringContaining("has not succeeded on pi-1") });
   });
 });
+
+it.each(["logs water", "describe water", "status water", "logs app/water"])(
+  "says what to type instead of `%s`",
+  async (words) => {
+    expect(await bramble(words)).toMatchObject({ code: 1, err: expect.stringContaining("write `boardjob/water`") });
+  },
+);
 
 it("suspends and resumes a job", async () => {
   await bramble("suspend boardjob/water");

@@ -30,8 +30,7 @@ export async function draftBoardJob(
   command: readonly string[],
 ): Promise<Draft> {
   const { image, env = [], schedule, timeZone, rolloutPolicy, board = [], boards = [] } = flags;
-  const fault = schedule === undefined ? undefined : findScheduleFault(schedule);
-  if (fault !== undefined) throw new UsageError(`--schedule is wrong (${fault}): write it in quotes, like "0 6 * * *"`);
+  if (schedule !== undefined) checkSchedule(schedule);
   if (timeZone !== undefined && schedule === undefined) throw new UsageError("--time-zone needs --schedule: give both");
   const draft = buildBoardJob({
     name,
@@ -48,6 +47,14 @@ export async function draftBoardJob(
   });
   if (flags.dryRun !== "client" && board.length + boards.length > 0) await checkBoards(await open(flags), flags);
   return draft;
+}
+
+function checkSchedule(schedule: string): void {
+  if (/^(CRON_)?TZ=/.test(schedule)) throw new UsageError("--schedule cannot name a zone: give that with --time-zone");
+  const fault = findScheduleFault(schedule);
+  if (fault === undefined) return;
+  const fields = "minute, hour, day, month and weekday (0 is Sunday)";
+  throw new UsageError(`--schedule is wrong (${fault}): give ${fields} in quotes, like "0 6 * * *"`);
 }
 
 /** A selector may be meant for boards that join later. The choice of a user who may not list boards is not checked. */

@@ -17,7 +17,8 @@ export function followBoardJob(session: ObjectSession): (object: PlainObject) =>
     if (status.observedGeneration !== metadata.generation) return false;
     const message = status.message === undefined ? "" : `: ${toOneLine(status.message)}`;
     if (status.phase === "Refused") throw new UsageError(`boardjob "${metadata.name}" cannot run${message}`);
-    const line = `${status.phase} (${summarizeBoards(status) || "no board is selected"})${message}\n`;
+    const counts = summarizeBoards(status);
+    const line = `${status.phase}${counts && ` (${counts})`}${message}\n`;
     if (line !== shownLine) session.io.out(line);
     shownLine = line;
 

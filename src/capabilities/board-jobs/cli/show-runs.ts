@@ -75,7 +75,7 @@ export async function describeBoardJob(session: ObjectSession, object: PlainObje
   const summary = {
     phase: phase ?? "<none>",
     ...(message !== undefined && { message }),
-    ...(stages !== undefined && { begunStages: stages.map(({ name }) => name).join(", ") }),
+    ...(stages !== undefined && { begunStages: stages.map(({ name }) => name).join(", ") || "<none>" }),
     boards: summarizeBoards(status) || "<none>",
   };
   const runs = await readRunTable(session, metadata.name, { namespace: metadata.namespace }).then(

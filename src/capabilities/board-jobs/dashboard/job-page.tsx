@@ -64,7 +64,7 @@ function JobFacts({ job: { metadata, spec, status } }: { readonly job: BoardJob 
           ? []
           : [["Command", <code key="command">{words.map(toShellWord).join(" ")}</code>] as const]),
         ...(nodeSelector === undefined ? [] : [["Selector", labelSelectorText(nodeSelector)] as const]),
-        ...(status.stages ? [["Begun stages", status.stages.map(({ name }) => name).join(", ")] as const] : []),
+        ...(status.stages?.length ? [["Begun stages", status.stages.map(({ name }) => name).join(", ")] as const] : []),
         ["Boards", <BoardCounts key="boards" status={status} />],
       ]}
     />
