@@ -3,6 +3,7 @@
 import type { Endpoint } from "../lib/endpoint.ts";
 import type { MetricFamily } from "../lib/metrics.ts";
 import { defineFeed, defineLatest, defineService, defineServiceList } from "../lib/parts/part-service.ts";
+import type { BoardJobSummary } from "../protocol/board-job-summary.ts";
 import type { BridgeTelemetry } from "../protocol/telemetry/bridge-telemetry.ts";
 import type { VolumeUse } from "../protocol/telemetry/carriers.ts";
 import type { DiskWrites, UplinkUse } from "../protocol/telemetry/node-telemetry.ts";
@@ -34,6 +35,7 @@ export const bridgeFiguresService = defineService<() => BridgeTelemetry[]>("figu
 
 /** Changes whenever the board has news about its BoardJobs. Undefined while it has none. */
 export const jobsMarkFeed = defineLatest<string | undefined>("mark of BoardJobs", undefined);
+export const jobSummariesFeed = defineLatest<() => readonly BoardJobSummary[]>("summaries of BoardJobs", () => []);
 
 /** Further metrics of the board. Each function is called for each scrape. */
 export const metricSourcesList = defineServiceList<() => readonly MetricFamily[]>("sources of metrics");

@@ -1,6 +1,7 @@
 /** Adds the runs of BoardJobs to the agent's pods. Their code is loaded only if the slice has a job. */
 import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
 import { Lazy } from "../../../lib/lazy.ts";
+import type { BoardJobSummary } from "../../../protocol/board-job-summary.ts";
 import type { BoardJobs, BoardJobsOptions } from "./board-jobs.ts";
 
 export interface BoardJobsExtension extends AgentExtension {
@@ -8,6 +9,7 @@ export interface BoardJobsExtension extends AgentExtension {
   timeChanged(): void;
   /** The JSON for a voter that has the mark `known`. */
   handIn(known: string | undefined): string;
+  summarize(): readonly BoardJobSummary[];
 }
 
 export function boardJobsExtension(host: ExtensionHost, options: BoardJobsOptions): BoardJobsExtension {
@@ -56,6 +58,7 @@ export function boardJobsExtension(host: ExtensionHost, options: BoardJobsOption
       for (const runner of jobs?.runners ?? []) await runner.noteStop().catch(board.onError);
     },
     stop: () => work.stop(),
+    summarize: () => jobs?.summarize() ?? [],
     timeChanged: () => jobs?.wake(),
     handIn: (known) => jobs?.reports.handIn(known) ?? JSON.stringify({ mark: "", jobs: [] }),
   };

@@ -62,6 +62,7 @@ async function startBoard(order: object = {}, container: object = {}, pod: objec
     handIn,
     report,
     findRun,
+    summarize: () => jobs?.summarize(),
     until: (expected: string) => bench.advanceUntil(expected, () => outcomes() === expected),
     async skipToNextRun(): Promise<void> {
       await bench.advanceUntil("a run is ahead", () => (report()?.nextMs ?? 0) > clock.nowMs());
@@ -99,6 +100,9 @@ it("keeps a run's result and the end of its log, removes its pod, and tells no v
   await board.restart("power cut");
   await board.until("Failed");
   expect(board.containers()).toEqual([]);
+  expect(board.summarize()).toEqual([
+    { namespace: "default", name: "water", lastMs: run?.startedMs, result: "Failed", notes: [run?.message] },
+  ]);
 });
 
 it.each([

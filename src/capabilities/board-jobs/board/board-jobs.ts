@@ -3,11 +3,13 @@ import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
+import type { BoardJobSummary } from "../../../protocol/board-job-summary.ts";
 import { sliceKey } from "../../../protocol/board-link.ts";
 import { sliceOrderKind, sliceOrderSchema } from "../contract/slice-order.ts";
 import { type BoardTime, JobRunner, type RunnerContext } from "./job-runner.ts";
 import { ReportBook } from "./report-book.ts";
 import { readSavedJobs, type SavedJob, toSavedObject } from "./saved-job.ts";
+import { summarizeJob } from "./summarize-job.ts";
 
 /** Records of jobs that have left the slice. They keep a board that is selected again from repeating a run. */
 const formerJobsMax = 20;
@@ -65,6 +67,11 @@ export class BoardJobs {
   withRunPods(view: SliceView): SliceView {
     const pods = this.runners.flatMap(({ pod }) => (pod === undefined ? [] : [[pod.metadata.uid ?? "", pod] as const]));
     return pods.length === 0 ? view : { ...view, pods: new Map([...view.pods, ...pods]) };
+  }
+
+  summarize(): readonly BoardJobSummary[] {
+    const orders = this.#context.host.board.desired.slice.value.view.list(sliceOrderSchema, sliceOrderKind);
+    return orders.map((order) => summarizeJob(order, this.#runners.get(order.metadata.uid)?.report));
   }
 
   engineReady(): void {

@@ -1,4 +1,9 @@
-import { agentExtensionList, jobsMarkFeed, streamServersList } from "../../../agent/agent-services.ts";
+import {
+  agentExtensionList,
+  jobSummariesFeed,
+  jobsMarkFeed,
+  streamServersList,
+} from "../../../agent/agent-services.ts";
 import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
 import { replyWithText } from "../../../agent/streams/stream-servers.ts";
 import { definePart } from "../../../platform/board/board-part.ts";
@@ -8,9 +13,9 @@ import { type BoardJobsExtension, boardJobsExtension } from "../board/agent-exte
 
 export const boardJobsPart = definePart({
   name: "board-jobs",
-  needs: { mark: jobsMarkFeed },
+  needs: { mark: jobsMarkFeed, summaries: jobSummariesFeed },
   gives: { extension: agentExtensionList, streams: streamServersList },
-  start({ board, services: { mark } }) {
+  start({ board, services: { mark, summaries } }) {
     let jobs: BoardJobsExtension | undefined;
     const time = { isSure: () => board.time.certainMs !== undefined, zoneName: ownTimeZone, zones: boardTimeZones() };
     const onMark = (next: string | undefined) => {
@@ -19,6 +24,7 @@ export const boardJobsPart = definePart({
     return {
       extension(host) {
         jobs = boardJobsExtension(host, { time, onMark });
+        summaries.send(jobs.summarize);
         return jobs;
       },
       streams: {

@@ -1,15 +1,20 @@
-/** The part of `bramble status` that shows a site's boards and applications while no voter answers. */
+/** The part of `bramble status` that shows a site's boards, applications and BoardJobs while no voter answers. */
 import { textTable } from "../../../cli/output.ts";
+import { formatBoardNames } from "../../../lib/board-names.ts";
+import { formatLocalTime } from "../../../lib/local-time.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
 import type { BoardAnswer, PodSummary } from "../contract/board-summary.ts";
 
 type PlacedPod = PodSummary & { readonly board: string };
 
 /** The first answer is that of this board. */
-export function formatSiteStatus(answers: readonly BoardAnswer[]): string {
+export function formatSiteStatus(answers: readonly BoardAnswer[], nowMs: number): string {
   const boards = answers.map((answer, index) => [answer.board, describeBoard(answer, index === 0)]);
   const pods = answers.flatMap(({ board, summary }) => summary?.pods.map((pod) => ({ ...pod, board })) ?? []);
   const byApplication = Map.groupBy(pods, ({ namespace, application }) => `${namespace} ${application}`);
   const applications = Array.from(byApplication.values(), describeApplication);
+  const jobs = listJobRows(answers, nowMs);
+  const jobHeads = ["NAMESPACE", "BOARDJOB", "BOARDS", "LAST RUN", "RESULT", "NEXT", "NOTE"];
   const isComplete = answers.every(({ summary }) => summary !== undefined);
   return [
     "The fleet does not answer, so this was read from the boards of this site.\n",
@@ -20,6 +25,7 @@ export function formatSiteStatus(answers: readonly BoardAnswer[]): string {
           ["NAMESPACE", "APPLICATION", "READY", "BOARDS", "ADDRESS", "NOTE"],
           ...applications.sort(compareRows),
         ]),
+    ...(jobs.length === 0 ? [] : [textTable([jobHeads, ...jobs.sort(compareRows)])]),
     ...(isComplete ? [] : ["The pods of boards without an answer are not listed.\n"]),
   ].join("\n");
 }
@@ -32,6 +38,25 @@ function describeBoard(answer: BoardAnswer, isOwn: boolean): string {
   if (answer.summary === undefined) return answer.problem;
   const { faults } = answer.summary;
   return `answers${isOwn ? " (this board)" : ""}${faults.length === 0 ? "" : `; faults: ${faults.join(", ")}`}`;
+}
+
+/** Boards on which a job stands alike share a row. */
+function listJobRows(answers: readonly BoardAnswer[], nowMs: number): string[][] {
+  const formatTime = (atMs?: number) =>
+    atMs === undefined ? "-" : formatLocalTime(new Date(atMs).toISOString(), nowMs);
+  const rows = answers.flatMap(({ board, summary }) =>
+    (summary?.jobs ?? []).map(({ namespace, name, lastMs, result = "no run", nextMs, notes }) => ({
+      board,
+      job: [namespace, name],
+      state: [formatTime(lastMs), result, formatTime(nextMs), notes.join("; ")],
+    })),
+  );
+  const groups = Map.groupBy(rows, ({ job, state }) => JSON.stringify([job, state]));
+  return Array.from(groups.values(), (alike) => {
+    const { job = [], state = [] } = alike[0] ?? {};
+    const boards = formatBoardNames(alike.map(({ board }) => board).sort());
+    return [...job, boards, ...state].map((cell) => toOneLine(cell));
+  });
 }
 
 /** Returns the table's row for the pods of one application. A pod that was left to its standby counts only there. */

@@ -1,5 +1,6 @@
 /** A board's answer to `bramble status` on another board of its site. No voter takes part. */
 import { z } from "zod";
+import { boardJobSummarySchema } from "../../../protocol/board-job-summary.ts";
 
 const podSummarySchema = z.object({
   namespace: z.string(),
@@ -23,6 +24,8 @@ export const boardSummarySchema = z.object({
   /** The reasons of the board's faults. */
   faults: z.array(z.string()),
   pods: z.array(podSummarySchema),
+  /** Boards of earlier releases have no BoardJobs. */
+  jobs: z.array(boardJobSummarySchema).optional(),
 });
 export type BoardSummary = z.infer<typeof boardSummarySchema>;
 

@@ -7,6 +7,7 @@ import type { BoardService } from "../../../api/services/board-service.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
 import type { BoardCredentials } from "../../../platform/board/board-credentials.ts";
 import { createBoardServer } from "../../../platform/board/mesh-tls.ts";
+import type { BoardJobSummary } from "../../../protocol/board-job-summary.ts";
 import type { SitesExtension } from "../board/agent-extension.ts";
 import { summarizePod } from "../board/summarize-pod.ts";
 import type { BoardSummary } from "../contract/board-summary.ts";
@@ -14,6 +15,7 @@ import type { BoardSummary } from "../contract/board-summary.ts";
 const unreadMsMax = 10_000;
 
 export interface SummarySources extends Pick<SitesExtension, "listPods"> {
+  listJobs(): readonly BoardJobSummary[];
   listServices(): Iterable<BoardService>;
   readonly credentials: Pick<BoardCredentials, "current">;
 }
@@ -41,5 +43,6 @@ function summarizeBoard({ node, desired, health, address }: BoardContext, source
       .listPods()
       .filter(({ pod }) => pod.status.phase !== "Succeeded")
       .map(({ pod, ...takeover }) => ({ ...summarizePod(pod, services, address), ...takeover })),
+    jobs: [...sources.listJobs()],
   };
 }

@@ -19,6 +19,8 @@ const nodes = Object.entries(sites).map(([name, site]) => ({
   spec: { podCIDR: meshAddress(name).replace(/1$/, "0/24") },
 }));
 const ownerReferences = [{ apiVersion: "apps/v1", kind: "DaemonSet", name: "sensor", uid: "set", controller: true }];
+const lastMs = new Date(2020, 2, 6, 6).getTime();
+const water = { namespace: "farm", name: "water", lastMs, result: "Missed 2", notes: ["the board\nwas off"] };
 const fleet = await TestFleet.create();
 const running: RunningPart[] = [];
 
@@ -36,7 +38,8 @@ async function startBoard(node: string, image: string): Promise<void> {
       (host) => {
         const options = { claims: undefined, lacksLeader: () => false, openDecisions: () => expect.unreachable() };
         const extension = sitesExtension(host, options);
-        running.push(startSummaryPort(host.board, { ...extension, listServices: host.context.services, credentials }));
+        const sources = { ...extension, listJobs: () => [water], listServices: host.context.services, credentials };
+        running.push(startSummaryPort(host.board, sources));
         return extension;
       },
     ],
@@ -57,7 +60,7 @@ async function ask(board: string, asker = board) {
   return askBoards({ name: board, address: meshAddress(board) }, caller);
 }
 
-it("bramble status shows the boards and applications of the site while no voter answers", async () => {
+it("bramble status shows the boards, applications and BoardJobs of the site while no voter answers", async () => {
   await startBoard("b1", "busybox:test");
   await startBoard("b2", "missing:1");
   const ownNode = () => Promise.reject(new UsageError("no voter of the fleet home answers"));
@@ -72,6 +75,9 @@ it("bramble status shows the boards and applications of the site while no voter 
 
     NAMESPACE   APPLICATION        READY   BOARDS   ADDRESS   NOTE
     default     daemonset/sensor   1/2     b1,b2              ErrImagePull on b2
+
+    NAMESPACE   BOARDJOB   BOARDS   LAST RUN           RESULT     NEXT   NOTE
+    farm        water      b1, b2   2020-03-06 06:00   Missed 2   -      the board was off
 
     The pods of boards without an answer are not listed.
 

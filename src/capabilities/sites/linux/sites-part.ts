@@ -1,5 +1,5 @@
 /** The board's part in its site: pods with standbys, and its answer to `bramble status` on the other boards. */
-import { agentExtensionList } from "../../../agent/agent-services.ts";
+import { agentExtensionList, jobSummariesFeed } from "../../../agent/agent-services.ts";
 import { optional } from "../../../lib/parts/part-service.ts";
 import { definePart, type RunningPart } from "../../../platform/board/board-part.ts";
 import { standbyClaimsService } from "../../volumes/contract/standby-claims.ts";
@@ -8,7 +8,7 @@ import { startSummaryPort } from "./summary-port.ts";
 
 export const sitesPart = definePart({
   name: "sites",
-  needs: { claims: optional(standbyClaimsService) },
+  needs: { claims: optional(standbyClaimsService), jobs: jobSummariesFeed },
   gives: { extension: agentExtensionList },
   start(context) {
     let summaries: RunningPart | undefined;
@@ -22,6 +22,7 @@ export const sitesPart = definePart({
         });
         summaries = startSummaryPort(context, {
           listPods: extension.listPods,
+          listJobs: () => context.services.jobs.value(),
           listServices: host.context.services,
           credentials: context.board.credentials,
         });

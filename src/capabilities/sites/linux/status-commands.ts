@@ -12,7 +12,7 @@ export const siteStatusCommands: CommandSet<SiteStatusActions> = {
   extend: (actions) => ({
     async statusWithoutFleet(dataDir) {
       const answers = await actions.askSite(dataDir);
-      return answers.length === 0 ? undefined : formatSiteStatus(answers);
+      return answers.length === 0 ? undefined : formatSiteStatus(answers, Date.now());
     },
   }),
 };
