@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { addToMonthlyUse, noBytes, noWireBytes, splitBytesByPurpose, totalBytes } from "./plan.ts";
+import { addToMonthlyUse, noBytes, noPayload, noWireBytes, splitBytesByPurpose, totalBytes } from "./plan.ts";
 
 const payload = { registry: 500, otherSite: 100, upload: 40, telemetry: 10, streams: 70 };
 const wire = { own: 1_000, mesh: 150, control: 300, readings: 20, forwarded: 2_000 };
@@ -8,6 +8,14 @@ it("each byte on the wire has one purpose", () => {
   const bytes = splitBytesByPurpose(wire, payload, false);
   expect(bytes).toEqual({ images: 640, fleet: 220, telemetry: 10, logs: 30, readings: 20, pods: 2_050, other: 30 });
   expect(totalBytes(bytes)).toBe(wire.own + wire.forwarded);
+});
+
+it.each([
+  ["its API port", 9_300, { fleet: 300, other: 200 }],
+  ["a proxy", 20, { fleet: 20, other: 480 }],
+])("an image that a voter relays through %s is counted once", (_, control, rest) => {
+  const bytes = splitBytesByPurpose({ ...noWireBytes, own: 9_500, control }, { ...noPayload, otherSite: 9_000 }, false);
+  expect(bytes).toEqual({ ...noBytes, images: 9_000, ...rest });
 });
 
 it("what stays on the LAN is not counted, and a voter's own link stays in the voter", () => {

@@ -28,17 +28,21 @@ export const noBytes: UplinkBytes = { images: 0, fleet: 0, telemetry: 0, logs: 0
 
 /** Divides traffic by purpose. `isOwnHome`: the board runs its own broker, so telemetry and logs stay local. */
 export function splitBytesByPurpose(wire: WireBytes, payload: PayloadBytes, isOwnHome: boolean): UplinkBytes {
-  const upload = Math.min(wire.control, payload.upload);
-  const logs = isOwnHome ? 0 : Math.min(wire.control - upload, Math.max(0, payload.streams - payload.upload));
-  const telemetry = isOwnHome ? 0 : Math.min(wire.control - upload - logs, payload.telemetry);
+  // Blobs that the mesh has not carried went through a voter: at its API port, or else at a forwarded port or a proxy's.
+  const relayed = Math.max(0, payload.otherSite - wire.mesh);
+  const relayedAtApiPort = relayed <= wire.control ? relayed : 0;
+  const control = wire.control - relayedAtApiPort;
+  const upload = Math.min(control, payload.upload);
+  const logs = isOwnHome ? 0 : Math.min(control - upload, Math.max(0, payload.streams - payload.upload));
+  const telemetry = isOwnHome ? 0 : Math.min(control - upload - logs, payload.telemetry);
   return {
     images: payload.registry + payload.otherSite + upload,
-    fleet: wire.control - upload - logs - telemetry,
+    fleet: control - upload - logs - telemetry,
     telemetry,
     logs,
     readings: wire.readings,
     pods: wire.forwarded + Math.max(0, wire.mesh - payload.otherSite),
-    other: Math.max(0, wire.own - wire.mesh - wire.control - wire.readings - payload.registry),
+    other: Math.max(0, wire.own - wire.mesh - control - relayed - wire.readings - payload.registry),
   };
 }
 
