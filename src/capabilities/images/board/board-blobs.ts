@@ -29,6 +29,8 @@ export interface BuildCost {
   readonly digest: string;
   /** The bytes that have crossed the uplink. */
   readonly bytes: number;
+  /** The size of the differences that were used. Parts of them may have come in an earlier attempt. */
+  readonly differenceBytes: number;
   /** How many more the whole layers would have been. */
   readonly savedBytes: number;
 }

@@ -17,10 +17,18 @@ export const imageCostsReport = defineBoardReport(imageCostsAnnotation, z.array(
 
 const buildsMax = 8;
 
-/** The attempts at one build add up. */
-export function addImageCost(costs: readonly ImageCost[], { build, bytes, savedBytes }: ImageCost): ImageCost[] {
+/** The attempts at one build add up, to at least `bytesMin`: one that a power cut has ended was never reported. */
+export function addImageCost(
+  costs: readonly ImageCost[],
+  { build, bytes, savedBytes }: ImageCost,
+  bytesMin: number,
+): ImageCost[] {
   const before = costs.find((each) => each.build === build);
-  const sum = { build, bytes: bytes + (before?.bytes ?? 0), savedBytes: savedBytes + (before?.savedBytes ?? 0) };
+  const sum = {
+    build,
+    bytes: Math.max(bytesMin, bytes + (before?.bytes ?? 0)),
+    savedBytes: savedBytes + (before?.savedBytes ?? 0),
+  };
   return [...costs.filter((each) => each !== before), sum].slice(-buildsMax);
 }
 

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { ownFeatures } from "../../../api/declared-features.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { estimateSiteCosts } from "./estimate-site-costs.ts";
-import { addImageCost, formatSiteCosts, imageCostsReport, sumReportedCosts } from "./image-costs.ts";
+import { addImageCost, formatSiteCosts, type ImageCost, imageCostsReport, sumReportedCosts } from "./image-costs.ts";
 
 const digest = (digit: number) => `sha256:${`${digit}`.repeat(64)}`;
 
@@ -48,7 +48,7 @@ it("a load's estimate follows from what each site has, and groups like sites", (
 it("a site's cost is the sum of its boards' attempts at these builds", () => {
   const cost = (digit: number, bytes: number, savedBytes = 0) => ({ build: `${digit}`.repeat(12), bytes, savedBytes });
   const reporting = (...costs: ReturnType<typeof cost>[]) => ({
-    annotations: imageCostsReport.entry(costs.reduce(addImageCost, [])),
+    annotations: imageCostsReport.entry(costs.reduce<ImageCost[]>((sums, each) => addImageCost(sums, each, 0), [])),
   });
   const nodes = [
     board("a", "barn", reporting(cost(1, 99e6), cost(2, 40_000), cost(2, 100_000, 98e6))),
@@ -59,4 +59,9 @@ it("a site's cost is the sum of its boards' attempts at these builds", () => {
   expect(formatSiteCosts(sumReportedCosts(nodes, [digest(2)]))).toBe(
     "  mill: 99.0 MB\n  barn: 150 kB instead of 98.2 MB\n",
   );
+});
+
+it("a difference costs its whole size, though a power cut has kept its first part from being reported", () => {
+  const rest = { build: "1", bytes: 2e6, savedBytes: 5e6 };
+  expect(addImageCost([], rest, 3e6)).toEqual([{ ...rest, bytes: 3e6 }]);
 });

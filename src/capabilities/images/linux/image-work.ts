@@ -159,13 +159,13 @@ export class ImageWork {
   }
 
   /** A fleet on one unmetered LAN reports nothing, because there is only one site to compare. */
-  #reportCost({ digest, bytes, savedBytes }: BuildCost): void {
+  #reportCost({ digest, bytes, differenceBytes, savedBytes }: BuildCost): void {
     const { node, board, desired, reporter, services } = this.#context;
     if (savedBytes > 0) services.traffic.send({ kind: "saved", bytes: savedBytes });
     if (!board.telemetry.metered && this.#view().peers.every(({ isOnSite }) => isOnSite)) return;
     const own = desired.slice.value.view.node(node);
     const before = this.#costs ?? (own && imageCostsReport.read(own).value) ?? [];
-    this.#costs = addImageCost(before, { build: shortDigest(digest), bytes, savedBytes });
+    this.#costs = addImageCost(before, { build: shortDigest(digest), bytes, savedBytes }, differenceBytes);
     reporter.node.annotate(imageCostsReport.entry(this.#costs));
   }
 

@@ -27,7 +27,8 @@ export interface TransferStats {
   /** Monotonic time of the last received byte; undefined before the first. */
   readonly movedAtMs: number | undefined;
   recordBytes(bytes: number, source: string, counterpart: TransferEndpoint): void;
-  recordSaving(bytes: number): void;
+  /** A layer of `wholeBytes` was rebuilt from downloads of `bytes`, in this attempt and earlier ones. */
+  recordDifference(bytes: number, wholeBytes: number): void;
   reportInterruption(problem: string): void;
 }
 

@@ -43,7 +43,7 @@ export class BuildTransfer implements TransferStats, Disposable {
   readonly #signal: AbortSignal;
   #progress: FetchProgress | undefined;
   #onMoved = () => {};
-  readonly #cost = { bytes: 0, savedBytes: 0 };
+  readonly #cost = { bytes: 0, differenceBytes: 0, savedBytes: 0 };
 
   constructor(board: BoardBlobs, options: BuildTransferOptions, signal: AbortSignal) {
     this.#board = board;
@@ -133,8 +133,9 @@ export class BuildTransfer implements TransferStats, Disposable {
     return arrivals.map(({ promise }) => promise);
   }
 
-  recordSaving(bytes: number): void {
-    this.#cost.savedBytes += bytes;
+  recordDifference(bytes: number, wholeBytes: number): void {
+    this.#cost.differenceBytes += bytes;
+    this.#cost.savedBytes += Math.max(0, wholeBytes - bytes);
   }
 
   recordBytes(bytes: number, source: string, counterpart: TransferEndpoint): void {

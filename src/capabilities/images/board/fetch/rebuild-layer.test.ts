@@ -195,6 +195,9 @@ it("a difference that a power cut has interrupted goes on from its last byte", a
   Object.assign(restarted.engine, { images: first.engine.images, layers: first.engine.layers });
   await run(restarted, larger);
   expect(starts).toEqual([0, 100_000]);
+  const { bytes = 0, differenceBytes = 0, savedBytes = 0 } = restarted.costs[0] ?? {};
+  expect(differenceBytes).toBeGreaterThan(bytes + 50_000);
+  expect(differenceBytes + savedBytes).toBe(larger.layers[1]?.size);
 });
 
 it("one lost connection after a long wait for the sender does not cost the whole layer", async () => {

@@ -98,7 +98,6 @@ class LayerRebuild implements AsyncDisposable {
   #collected: { readonly list: string; readonly base: CollectedBase | undefined } | undefined;
   /** How often each sender was sent the description of the base. */
   readonly #descriptions = new Map<string, number>();
-  #movedBytes = 0;
   #movedAtMs: number;
   /** The time of the first failure since a sender's last answer or byte. */
   #silentSinceMs: number | undefined;
@@ -185,7 +184,7 @@ class LayerRebuild implements AsyncDisposable {
     board.catalogue.markFetchedOverUplink(layer.digest);
     if (blob.digest !== layer.digest) await keepStandIn(this.#transfer, blob);
     await board.store.adopt(path, blob.digest);
-    stats.recordSaving(Math.max(0, layer.size - this.#movedBytes));
+    stats.recordDifference(list.product.size + difference.product.size, layer.size);
     return true;
   }
 
@@ -226,8 +225,7 @@ class LayerRebuild implements AsyncDisposable {
       throw new SenderRefusal(`${peer.name} names another blob as its answer`);
     this.#downloads.add(product.digest);
     const question = { ...questionFor(this.#transfer, layer.digest), product: product.digest };
-    await downloadFromPeer(this.#transfer, peer, question, product, (bytes) => {
-      this.#movedBytes += bytes;
+    await downloadFromPeer(this.#transfer, peer, question, product, () => {
       this.#movedAtMs = board.clock.monotonicMs();
       this.#silentSinceMs = undefined;
     });
