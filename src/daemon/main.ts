@@ -142,8 +142,12 @@ async function main(): Promise<void> {
   } else {
     // A command uses most schemas once, and zod would compile a parser for each. `z.config` would load zod.
     Object.assign(globalThis, { __zod_globalConfig: { jitless: true } });
+    // These commands would otherwise blame the network for a proxy that is written wrongly.
+    const warn = ["join", "status", "upgrade"].includes(word ?? "")
+      ? (text: string) => process.stderr.write(text)
+      : () => {};
     // The demo reads nothing of a real fleet.
-    if (word !== "demo") await useBoardProxy(process.env["BRAMBLE_CONFIG"]);
+    if (word !== "demo") await useBoardProxy(process.env["BRAMBLE_CONFIG"], warn);
   }
   // A command whose output fails still finishes its work, because half of a change would be worse.
   process.stdout.on("error", (error) => outputEnded.abort(error));

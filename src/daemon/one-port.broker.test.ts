@@ -28,6 +28,7 @@ import { newTokenCredential } from "../lib/join-token.ts";
 import { silentLogger } from "../lib/logger.ts";
 import type { Board } from "../platform/board/board.ts";
 import { BoardCredentials } from "../platform/board/board-credentials.ts";
+import { listApiWays } from "../platform/host/api-ways.ts";
 import { kubeconfigUser } from "../platform/host/clients/administrator.ts";
 import { FleetDirectory } from "../platform/host/fleet-directory.ts";
 import { setProxy } from "../platform/host/proxy-environment.ts";
@@ -178,6 +179,14 @@ it("a proxy that refuses is named, and its password is not", async () => {
   const { hindrance } = await probe(proxied);
   expect(hindrance).toContain(`the proxy ${proxy.host} cannot connect to ${proxied.server} (status 502)`);
   expect(hindrance).not.toContain(proxyPassword.slice(-8));
+});
+
+it("a board that has lost the setting of its proxy says so", async () => {
+  useProxy(proxy.url, [outsideHost]);
+  const advice = `this board has no proxy for ${proxied.server}: set httpProxy`;
+  const ways = listApiWays([`${outsideHost}:8883`], await shop.directory.readVoterNames(), founder.identity.ports.api);
+  expect(ways).toContainEqual(proxied);
+  expect((await probe(proxied)).hindrance).toContain(advice);
 });
 
 it("an exception keeps a voter from the proxy, and a new voter may not use one", async () => {

@@ -53,10 +53,10 @@ export async function examineBoard(
   const membership = voterOnly ? undefined : await readMembership(root, dataDir, ask);
   const ofMajority = checkMajority((await findMissing?.(dataDir)) ?? []);
   const { way } = parseVoterNames((await root.text(join(dataDir, voterNamesFile))) ?? "");
-  const ofWay = checkLinkWay(way && describeWay(way));
   const look = async () => {
     const facts = await gatherHostFacts(root, { wanted, nowMs: nowMs(), floorMs: await floorMs() }, processContext);
     if (voterOnly) return [...ofMajority, ...examineVoterOnly(facts)];
+    const ofWay = checkLinkWay(way && describeWay(way), facts.health);
     return [...ofMajority, ...runChecks({ ...facts, ...(membership !== undefined && { membership }) }), ...ofWay];
   };
   const before = await look();

@@ -1,9 +1,10 @@
 /** Which way the board's link takes. */
+import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 
 /** `way` describes that of the last connection; it is undefined for a voter's MQTT port. */
-export function checkLinkWay(way: string | undefined): readonly Finding[] {
-  if (way === undefined) return [];
+export function checkLinkWay(way: string | undefined, health: HostFacts["health"]): readonly Finding[] {
+  if (way === undefined || health.some(({ reason }) => reason === "NoWayToVoter")) return [];
   return [
     {
       check: "link-way",

@@ -14,7 +14,11 @@ export function listApiWays(brokers: readonly string[], names: VoterNames, apiPo
     const usual = `${host}:${apiPort}`;
     for (const server of new Set([...known, usual])) direct.push({ kind: "apiPort", server });
     // Most proxies forbid the usual port, and that refusal would hide what is wrong with the forwarded one.
-    for (const server of known.size > 0 ? known : [usual]) proxied.push(...[findProxyWay(server) ?? []].flat());
+    for (const server of known.size > 0 ? known : [usual]) {
+      // The last way stays listed when its proxy is no longer set, so that its failure names the missing setting.
+      const way = findProxyWay(server) ?? (used?.kind === "proxy" && used.server === server ? used : undefined);
+      if (way !== undefined) proxied.push(way);
+    }
   }
   return [...direct, ...proxied].sort((one, other) => Number(isSameWay(other, used)) - Number(isSameWay(one, used)));
 }
