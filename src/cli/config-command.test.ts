@@ -33,6 +33,10 @@ it("knows the file of a boot partition by its keys", async () => {
   expect(out).toBe(`${path}:1: fleet.token: is missing\n${path}:2: hostname is not known: did you mean hostName?\n`);
 });
 
+it("takes a file with only a proxy, which both kinds may name, for a configuration", async () => {
+  expect((await check("httpProxy: http://proxy.example:3128\n")).out).toContain("is valid for `bramble run`");
+});
+
 it("says that there is no such file", async () => {
   expect(await brambleCommand("config check /nowhere.yaml", {})).toMatchObject({
     code: 1,

@@ -26,7 +26,7 @@ async function checkFile(named: string | undefined, actions: CliActions, io: Cli
   const run = addRunOptions(new Command()).parse([], { from: "user" });
   if (named !== undefined) {
     const isReadByRun = resolve(named) === resolve(run.opts<RunSettings>().config ?? defaultConfigurationPath);
-    const bootFile = isReadByRun ? undefined : readIfBootFile(named);
+    const bootFile = isReadByRun ? undefined : readIfBootFile(named, run);
     if (bootFile !== undefined) return checkBootFile(named, bootFile, io);
     run.setOptionValue("config", named);
   }
@@ -59,12 +59,11 @@ function printFindings(path: string, findings: readonly SettingsFinding[], io: C
   if (count > 0) throw new ExitCode(1, `${count} ${count === 1 ? "mistake" : "mistakes"} in ${path}`);
 }
 
-/**
- * Returns the content if the file is a readable boot file. Boot files and configuration files share no key, and every
- * key of a boot file is optional.
- */
-function readIfBootFile(path: string): Uint8Array | undefined {
-  const keys = Object.keys(bootFileSchema.shape).join("|");
+/** Returns the content if the file is readable, and has a key that only boot files have: no option of `run`. */
+function readIfBootFile(path: string, run: Command): Uint8Array | undefined {
+  const keys = Object.keys(bootFileSchema.shape)
+    .filter((key) => !run.options.some((option) => option.attributeName() === key))
+    .join("|");
   try {
     const file = readUserFile(fs, path);
     return new RegExp(`^["']?(${keys})["']?\\s*:`, "im").test(textOfBytes(file)) ? file : undefined;
