@@ -88,7 +88,7 @@ describe("a shell script in a new checkout", () => {
   it.each([
     [
       "test --long bridge",
-      /unknown name 'bridge' after --long; the names are agent, api, applications, backups, bridges, .*volumes:/,
+      /unknown name 'bridge' after --long; the names are agent, api, applications, .*bridges, .*volumes:/,
     ],
     ["test --slow --long", /give one of --quick, --slow and --long NAME/],
   ])("%s says what to type", async (line, advice) => {

@@ -100,7 +100,7 @@ async function buildExecutable(checkout: string, path: string, version: string):
   const script = `
     const { architectures } = await import("./scripts/releasing/architectures.ts");
     const { makeSingleExecutable } = await import("./scripts/releasing/single-executable.ts");
-    const [scratch, path] = process.argv.slice(1);
+    const [, scratch, path] = process.argv;
     await makeSingleExecutable(architectures.find(({ name }) => name === process.arch), scratch, path);`;
   const scratch = join(path, "../.building");
   const node = [process.execPath, "--input-type=module", "--eval", script, scratch, path];
