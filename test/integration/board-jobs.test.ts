@@ -302,10 +302,12 @@ it("runs once in stages: a bad version stops, and a good one reaches a board tha
   await expectStatus("Running; Ready b2,b3; Succeeded b1");
   await report(["b2", "b3"], ["Succeeded"]);
   await expectStatus("Complete; Succeeded b1,b2,b3");
+  expect((await read()).status.conditions).toMatchObject([{ type: "Complete", status: "True" }]);
   await addBoard("b4");
   await fleet.until("the new board has the order", () => inSlice("b4") !== undefined);
   await report(["b4"]);
   await expectStatus("Running; Ready b4; Succeeded b1,b2,b3");
+  expect((await read()).status.conditions).toBeUndefined();
 });
 
 it("takes one stand-in for a first board that vanishes, and no second", async () => {

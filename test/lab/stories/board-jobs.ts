@@ -31,6 +31,7 @@ export async function boardJobsStory(lab: Lab): Promise<void> {
   const greetings = [["Succeeded hello\n"], ["Succeeded servus\n"], ["Succeeded hello\n"]];
   await eventually(async () => expect(await readRuns()).toEqual(greetings));
   await eventually(async () => expect(await user.kubectl("get boardjobs")).toMatch(/once +Complete +3 succeeded/));
+  await user.kubectl("wait boardjob/greet --for condition=Complete");
 
   await user.kubectl("annotate boardjob greet bramble.io/rollout-policy=gradual");
   const bad = [{ op: "replace", path: "/spec/template/spec/containers/0/command/2", value: "echo no valve; exit 3" }];

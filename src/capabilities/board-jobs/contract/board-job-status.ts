@@ -1,6 +1,7 @@
 /** The status of a BoardJob: the leader's order to the boards, and the boards by their states. */
 import { z } from "zod";
 import { podTemplateSpecSchema } from "../../../api/kinds/pod-template.ts";
+import { conditionSchema } from "../../../api/meta/condition.ts";
 import {
   annotate,
   define,
@@ -104,6 +105,7 @@ export const boardJobStatusSchema = define(
     approval: text,
     boards: z.array(boardGroupSchema).optional(),
     leaving: z.array(z.string()).optional(),
+    conditions: z.array(conditionSchema).optional(),
   },
   {
     message: "The cause of the phase, and its remedy.",
@@ -111,6 +113,7 @@ export const boardJobStatusSchema = define(
     approval: "While a stage waits for an approval: the value for the annotation `bramble.io/rollout-approved`.",
     boards: "All selected boards, by their last known states.",
     leaving: "Offline boards that are no longer selected. They may go on with their runs until they return.",
+    conditions: "`Complete` or `Failed` while the job has that phase, as for a Job.",
   },
 );
 export type BoardJobStatus = z.infer<typeof boardJobStatusSchema>;

@@ -4,7 +4,8 @@ import { lacksFeature } from "../../../api/declared-features.ts";
 import { isNodeReady, type Node } from "../../../api/kinds/node.ts";
 import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
 import type { ResourceQuota } from "../../../api/kinds/resource-quota.ts";
-import { parseTime } from "../../../api/meta/time.ts";
+import { withCondition } from "../../../api/meta/condition.ts";
+import { formatTime, parseTime } from "../../../api/meta/time.ts";
 import { isTimeZone, type TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
 import { chargeQuota } from "../../../api/rules/quota/charge.ts";
 import { formatBoardNames } from "../../../lib/board-names.ts";
@@ -51,6 +52,15 @@ export interface StatusPlan {
 }
 
 export function planStatus(view: JobView): StatusPlan {
+  const plan = planWithinQuotas(view);
+  const { phase } = plan.status;
+  if (phase !== "Complete" && phase !== "Failed") return plan;
+  const before = view.job.status.conditions?.filter(({ type }) => type === phase);
+  const conditions = withCondition(before, { type: phase, status: "True" }, formatTime(view.nowMs));
+  return { ...plan, status: { ...plan.status, conditions } };
+}
+
+function planWithinQuotas(view: JobView): StatusPlan {
   const { job, admitted, nowMs } = view;
   if (typeof admitted === "string") return planRefusal(view, admitted);
   const order = planOrder(job, admitted, nowMs);
