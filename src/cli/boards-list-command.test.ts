@@ -81,20 +81,6 @@ it.each([403, 404])("lists the Nodes if the voter answers %i, but ignores no fil
   expect((await list("--hot", status)).err).toContain("leave out the filters");
 });
 
-it("tells the user of a namespace where the boards of its pods show", async () => {
-  const real = (await TestApi.open()).api.asTransport(administrator);
-  const refusal = { kind: "Status", reason: "Forbidden", code: 403, message: "nodes is forbidden" };
-  const api: ApiTransport = {
-    watch: (...given) => real.watch(...given),
-    request: async (request) =>
-      request.path.endsWith("/nodes") || request.path.endsWith(boardListPath)
-        ? { status: 403, body: refusal }
-        : real.request(request),
-  };
-  const { err } = await brambleCommand("boards list", { actions: { connect: async () => connectionTo(api) } });
-  expect(err).toMatch(/^[^\n]*listing boards needs the role view[^\n]*get pods -o wide[^\n]*\n$/);
-});
-
 it("adds disk and temperature to `get boards -o wide`, and leaves kubectl's table alone", async () => {
   expect((await run("get boards -o wide")).out).toBe("NAME     DISK   TEMP\ntill-9   38%    82°C\n");
   for (const plain of [run("get boards -o wide", 403), run("get nodes -o wide"), run("get boards")])

@@ -4,7 +4,6 @@ import { formatAge } from "../api/printing.ts";
 import { versionOfKubelet } from "../api/release-version.ts";
 import { listObjects } from "../api/requests/plain-objects.ts";
 import { matchesRequirements } from "../api/selectors/label-selector.ts";
-import { hasStatus, httpStatus } from "../api/send-request.ts";
 import { formatBoardNames } from "../lib/board-names.ts";
 import { UsageError } from "../lib/errors.ts";
 import {
@@ -41,7 +40,7 @@ export async function showBoards(session: ObjectSession, flags: BoardsListFlags)
   const { output } = flags;
   const isTable = output === undefined || output === "wide";
   const hasFilter = [...boardMarks, "search", "board", "boards"].some((name) => name in flags);
-  const showNodes = () => getObjects(session, ["nodes"], { ...tableFlags, ...flags }).catch(explainRefusal);
+  const showNodes = () => getObjects(session, ["nodes"], { ...tableFlags, ...flags });
   if (!isTable && !hasFilter) return showNodes();
   const answer = await readBoardList(session);
   if (answer === undefined) {
@@ -56,14 +55,6 @@ export async function showBoards(session: ObjectSession, flags: BoardsListFlags)
   const nodes = await listObjects(session.request, { resource: "nodes" });
   const chosen = nodes.filter(({ metadata }) => boards.some(({ node }) => node === metadata.name));
   io.verbatim.out(formatObjects(chosen, output, false));
-}
-
-function explainRefusal(cause: unknown): never {
-  if (!hasStatus(cause, httpStatus.forbidden)) throw cause;
-  throw new UsageError(
-    "listing boards needs the role view for the whole fleet: `bramble get pods -o wide` shows those that run your pods",
-    { cause },
-  );
 }
 
 /** Throws `UsageError` for a name that no board has. */

@@ -2,7 +2,6 @@ import { renderUnicodeCompact } from "uqr";
 import { z } from "zod";
 import type { ApiTransport } from "../api/exchange.ts";
 import { collectionPath } from "../api/resource-path.ts";
-import { isForbidden } from "../client/refusal.ts";
 import { createSender, successBody } from "../client/reply.ts";
 import { UsageError } from "../lib/errors.ts";
 import { createSignIn, deleteSignInRecord, linkMinutes, listSignInRecords } from "../protocol/access/sign-in-links.ts";
@@ -30,8 +29,8 @@ export async function showDashboard(
   { ttlMs }: { readonly ttlMs: number },
   io: CliContext,
 ): Promise<void> {
-  const voters = await voterAddresses(api).catch(explainRefusal);
-  await ensureAdministrator(api).catch(explainRefusal);
+  const voters = await voterAddresses(api);
+  await ensureAdministrator(api);
   const { token, expires, code } = await createSignIn(createSender(api), dashboardAccount, ttlMs, io.random);
   const [, port = "6443"] = /:(\d+)$/.exec(server) ?? [];
   const hosts = voters.length > 0 ? voters : [server.replace(/:\d+$/, "")];
@@ -78,14 +77,6 @@ export async function revokeDevice({ api }: FleetConnection, id: string, io: Cli
     throw new UsageError(`there is no device ${JSON.stringify(id)}: see \`bramble dashboard devices\``);
   await deleteSignInRecord(createSender(api), device);
   io.out(`${device.device} is signed out\n`);
-}
-
-function explainRefusal(cause: unknown): never {
-  if (!isForbidden(cause)) throw cause;
-  throw new UsageError(
-    "this command signs in an administrator, which your roles do not allow: ask an administrator for a link from Access > Give access in the dashboard",
-    { cause },
-  );
 }
 
 async function voterAddresses(api: ApiTransport): Promise<readonly string[]> {

@@ -32,7 +32,7 @@ export async function runCli(
       return error.code;
     }
     const message = explainMissingRoot(error) ?? messageOf(error);
-    io.err(`bramble: ${message.replaceAll("\n", " ")}${await findAccessAdvice(error, lists)}\n`);
+    io.err(`bramble: ${message.replaceAll("\n", " ")}${await findAccessAdvice(error, args, lists)}\n`);
     if (io.debug && error instanceof Error) io.err(`${error.stack ?? ""}${formatCauseChain(error)}\n`);
     return 1;
   }
@@ -47,16 +47,19 @@ function formatCauseChain(error: Error): string {
 }
 
 /** Returns advice to append to the API's refusals, which have Kubernetes' words and name no remedy. */
-async function findAccessAdvice(error: unknown, lists: CommandLists): Promise<string> {
+async function findAccessAdvice(error: unknown, args: readonly string[], lists: CommandLists): Promise<string> {
   if (messageOf(error) === "Unauthorized")
     return ": the fleet refuses this kubeconfig's token or certificate, which may be revoked or expired; an administrator can make a new kubeconfig with `bramble access grant`";
-  const [, verb = "", resource] =
-    /User ".*" cannot (\w+) resource "(.*?)".* at the cluster scope/.exec(messageOf(error)) ?? [];
+  const [, verb = "", resource, scope = ""] =
+    /User ".*" cannot (\w+) resource "(.*?)"(.*)/.exec(messageOf(error)) ?? [];
   if (resource === undefined) return "";
+  if ((await import("./leading-options.ts")).findCommandWord(args) === "dashboard")
+    return "; this command is for administrators: ask one for a link from Access > Give access in the dashboard";
+  if (!scope.includes(" at the cluster scope")) return "";
   const isRead = ["get", "list", "watch"].includes(verb);
   // Commands for devices and data also begin by listing the boards.
   if (isRead && resource === "nodes")
-    return "; this needs a ClusterRoleBinding to view, or for more than looking at boards to cluster-admin";
+    return "; you can see the boards of your pods with `bramble get pods -o wide`, but this needs a ClusterRoleBinding to view, or for more than looking at boards to cluster-admin";
   const sets = isRead ? await lists.loadSets() : [];
   const [role] = sets.flatMap(({ readerRoles }) => ownValue(readerRoles, resource) ?? []);
   return `; this needs a ClusterRoleBinding to ${role ?? "a role with that right, such as cluster-admin"}`;

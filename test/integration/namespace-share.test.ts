@@ -182,8 +182,13 @@ describe("the commands", () => {
     ]);
   });
 
-  it.each(["get boards", "sites"])("%s asks for no more than the right to look", async (line) => {
+  it.each(["get boards", "boards list", "sites"])("%s asks for no more than the right to look", async (line) => {
     expect((await bramble(line)).err).toContain("this needs a ClusterRoleBinding to view");
+  });
+
+  it("names what the user can do instead of listing boards, or of signing in as an administrator", async () => {
+    expect((await bramble("boards list")).err).toContain("`bramble get pods -o wide`");
+    expect((await bramble("dashboard")).err).toMatch(/User "ann" cannot .*Access > Give access in the dashboard\n$/);
   });
 
   it("backup restore claim --to names the role that it needs, and leaves the claim as it is", async () => {
