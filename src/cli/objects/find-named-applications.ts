@@ -1,4 +1,3 @@
-import { apiPath } from "../../api/api-path.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
 import type { Application } from "../../api/rules/applications/find-applications.ts";
 import { findApplication } from "../../api/rules/applications/read-applications.ts";
@@ -18,19 +17,24 @@ export async function findNamed({ session, names, flags }: NamedApplications, ig
     if (application !== undefined) found.push(application);
     else if (!ignoreNotFound) {
       const miss = `there is no application ${name} in the namespace ${namespace}: see \`bramble get apps -A\``;
-      throw (await explainBoardJob(session, name)) ?? new UsageError(miss);
+      throw (await explainOtherKind(session, name)) ?? new UsageError(miss);
     }
   }
   return found;
 }
 
-/** For a name that no application has: a better error if it is a BoardJob's. Undefined also if that cannot be read. */
-export async function explainBoardJob({ request, namespace }: ObjectSession, name: string) {
+/** For a name that no application has: a better error if a capability's workload has it. Undefined also if that cannot be read. */
+export async function explainOtherKind(session: ObjectSession, name: string): Promise<UsageError | undefined> {
+  const { namespace } = session;
   if (namespace === undefined || dnsLabel(name) !== undefined) return undefined;
-  const path = apiPath({ resource: "boardjobs", namespace, name });
-  const found = await request({ method: "GET", path }).catch(() => undefined);
-  if (!isPlainObject(found) || found["kind"] !== "BoardJob") return undefined;
-  return new UsageError(
-    `${name} is a BoardJob, not an application: write \`boardjob/${name}\`, or see \`bramble get runs -n ${namespace} ${name}\``,
-  );
+  const kinds = session.kinds.preferredKinds(["get"]);
+  for (const kind of kinds.filter(({ group, categories }) => group === "bramble.io" && categories.includes("all"))) {
+    const found = await session.request({ method: "GET", path: session.pathOf({ kind, name }) }).catch(() => undefined);
+    if (!isPlainObject(found) || found["kind"] !== kind.kind) continue;
+    const word = `${kind.singular}/${name}`;
+    return new UsageError(
+      `${name} is a ${kind.kind}, not an application: write \`${word}\`, or see \`bramble describe -n ${namespace} ${word}\``,
+    );
+  }
+  return undefined;
 }

@@ -3,7 +3,7 @@
 import { buildManualJob } from "../../api/rules/cron-job/manual-job.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { findTarget, type WorkloadNeed } from "./application-targets.ts";
-import { findKindCommands, type KindCommands } from "./kind-commands.ts";
+import { findKindCommands, type KindCommands, nameScheduledKinds } from "./kind-commands.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import { formatObjectName, type ObjectSession } from "./object-session.ts";
 import { parseTargets } from "./targets.ts";
@@ -31,8 +31,8 @@ export async function setSuspended(
 ): Promise<void> {
   const verb = isSuspended ? "suspended" : "resumed";
   for (const { kind, name } of parseTargets(session.kinds, words)) {
-    if (kind.group !== "batch" && findKindCommands(kinds, kind) === undefined)
-      throw new UsageError(`a ${kind.singular} cannot be ${verb}: only a cronjob, a boardjob or a job can`);
+    if (kind.group !== "batch" && findKindCommands(kinds, kind)?.job === undefined)
+      throw new UsageError(`a ${kind.singular} cannot be ${verb}: only a Job, ${nameScheduledKinds(kinds)} can`);
     if (name === undefined) throw new UsageError(`name the ${kind.singular}, as in \`${kind.singular}/backup\``);
     await session.request({
       method: "PATCH",

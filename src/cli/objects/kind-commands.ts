@@ -1,4 +1,4 @@
-/** How a capability gives the commands for objects a kind of job of its own. See `daemon/lists/kind-commands.ts`. */
+/** How a capability gives the commands for objects a kind of its own. See `daemon/lists/kind-commands.ts`. */
 import type { Command } from "commander";
 import type { AddKind } from "./create/create-object.ts";
 import type { GetFlags } from "./get-command.ts";
@@ -8,26 +8,38 @@ import type { ObjectSession } from "./object-session.ts";
 import type { PlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
 
-/** Everyday commands load this value, so the code behind it is loaded on demand. The kind has `spec.suspend`. */
+/** Everyday commands load this value, so the code behind it is loaded on demand. */
 export interface KindCommands {
   /** In the group `bramble.io`. */
   readonly plural: string;
-  /** The word for which `bramble get` shows the objects' results, unless the fleet has a kind of that name. */
-  readonly resultsWord: string;
-  addCreateCommand(create: Command, addKind: AddKind, open: Open): void;
   load(): Promise<KindVerbs>;
+  /** Set for a kind that runs pods to their end. Such a kind has `spec.suspend`. */
+  readonly job?: JobCommands;
 }
 
 export interface KindVerbs {
-  /** Without names, shows those of all objects. */
-  showResults(session: ObjectSession, names: readonly string[], flags: GetFlags): Promise<void>;
   /** Returns the text for `bramble describe`, without the events. */
   describe(session: ObjectSession, object: PlainObject): Promise<string>;
-  printLogs(session: ObjectSession, name: string, flags: HistoryFlags): Promise<void>;
   /** Returns a function that prints the news of `bramble rollout status`. It returns true at the end, or throws for a bad one. */
   followRollout(session: ObjectSession): (object: PlainObject) => Promise<boolean>;
   /** `approval` is the value that approves the stage that waits. */
   readApproval(object: PlainObject): { readonly approval?: string | undefined; readonly message?: string | undefined };
+}
+
+interface JobCommands {
+  /** The kind's name in help and messages. */
+  readonly kind: string;
+  /** The word for which `bramble get` shows the objects' results, unless the fleet has a kind of that name. */
+  readonly resultsWord: string;
+  addCreateCommand(create: Command, addKind: AddKind, open: Open): void;
+  /** Without names, shows those of all objects. */
+  showResults(session: ObjectSession, names: readonly string[], flags: GetFlags): Promise<void>;
+  printLogs(session: ObjectSession, name: string, flags: HistoryFlags): Promise<void>;
+}
+
+/** Such as `CronJob or BoardJob`. */
+export function nameScheduledKinds(all: readonly KindCommands[]): string {
+  return ["CronJob", ...all.flatMap(({ job }) => job?.kind ?? [])].join(" or ");
 }
 
 export function findKindCommands(all: readonly KindCommands[], kind: ServedKind | undefined): KindCommands | undefined {

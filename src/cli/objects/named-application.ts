@@ -7,7 +7,7 @@ import { httpStatus, ignoreStatus } from "../../api/send-request.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { isOfWorkload, unknownOwner } from "../../protocol/log-runs.ts";
 import { parseApplications } from "./application-words.ts";
-import { explainBoardJob, findNamed } from "./find-named-applications.ts";
+import { explainOtherKind, findNamed } from "./find-named-applications.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { ElsewhereError } from "./other-namespace.ts";
@@ -44,7 +44,7 @@ export async function findNamedApplication(
     return { ...only, session: session.inNamespace(only.namespace) };
   }
   const elsewhere = [...everywhere, ...everywhere.flatMap(splitIntoWorkloads)].filter((each) => each.name === name);
-  if (elsewhere.length === 0) throw (await explainBoardJob(session, name)) ?? miss;
+  if (elsewhere.length === 0) throw (await explainOtherKind(session, name)) ?? miss;
   throw new ElsewhereError(messageOf(miss), [...new Set(elsewhere.map(({ namespace }) => namespace))]);
 }
 

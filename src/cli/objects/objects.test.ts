@@ -648,7 +648,7 @@ describe("bramble steers workloads", () => {
     expect(await isSuspended()).toBe(true);
     expect((await bramble("resume", "cronjob/backup")).out).toBe("cronjob.batch/backup resumed\n");
     expect(await isSuspended()).toBe(false);
-    expect((await bramble("suspend", "deployment/web")).err).toContain("only a cronjob, a boardjob or a job can");
+    expect((await bramble("suspend", "deployment/web")).err).toContain("only a Job, CronJob or BoardJob can");
     expect((await bramble("rollout", "pause", "deployment/web")).out).toBe("deployment.apps/web paused\n");
     expect((await bramble("rollout", "resume", "deployment/web")).out).toBe("deployment.apps/web resumed\n");
     expect((await bramble("rollout", "restart", "deployment/web")).out).toBe("deployment.apps/web restarted\n");

@@ -141,8 +141,8 @@ function findLogsOfAddedKind(
   kinds: readonly KindCommands[],
 ) {
   const [kind = "", name] = word.split(/\/(.*)/s);
-  const added = findKindCommands(kinds, session.kinds.find(kind));
-  return added && name ? async () => (await added.load()).printLogs(session, name, flags) : undefined;
+  const added = findKindCommands(kinds, session.kinds.find(kind))?.job;
+  return added && name ? () => added.printLogs(session, name, flags) : undefined;
 }
 
 /** The logs of `app/NAME`; undefined for any other word. */

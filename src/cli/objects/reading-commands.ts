@@ -38,8 +38,8 @@ export function addReadingCommands(
         const session = await open(flags, kindWords(words));
         const [word = "", ...names] = words.length === 1 ? words.join().split("/") : words;
         const kinds = kindWords(words).every((each) => session.kinds.has(each)) ? [] : await loadKinds();
-        const added = kinds.find(({ resultsWord }) => resultsWord === word);
-        if (added !== undefined) return await (await added.load()).showResults(session, names, flags);
+        const added = kinds.find(({ job }) => job?.resultsWord === word)?.job;
+        if (added !== undefined) return await added.showResults(session, names, flags);
         const named = parseApplications(session, words, flags);
         if (named === undefined) await getObjects(session, words, flags);
         else await (await import("./get-applications.ts")).getApplications(named, flags);

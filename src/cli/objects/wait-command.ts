@@ -92,7 +92,7 @@ function hasReadyPods(workload: unknown): boolean {
 
 /**
  * `type` and `value` are in lower case. A condition about an earlier generation of the object does not count. The phase of
- * an object without conditions, such as a BoardJob's `Complete`, counts as one.
+ * an object without conditions counts as one.
  */
 function hasCondition(object: unknown, type: string, value: string): boolean {
   const { metadata, status } = conditionsSchema.parse(object);

@@ -2,7 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { type ApplicationCommands, parseApplications, yesOption } from "./application-words.ts";
-import type { KindCommands } from "./kind-commands.ts";
+import { type KindCommands, nameScheduledKinds } from "./kind-commands.ts";
 import { type Flags, namespacedCommand, type Open } from "./object-options.ts";
 import { parseWholeNumber } from "./object-values.ts";
 import type { AutoscaleFlags, ScaleFlags } from "./scale-command.ts";
@@ -33,9 +33,10 @@ export function addWorkloadCommands(
     .action(async (words: string[], flags: Flags & AutoscaleFlags) =>
       (await import("./scale-command.ts")).autoscaleWorkload(await open(flags), words, flags),
     );
+  const scheduled = nameScheduledKinds(kinds);
   for (const [word, description] of [
-    ["suspend", "stop an application or a Job, or start no more runs of a CronJob or BoardJob, until it is resumed"],
-    ["resume", "start a stopped application, or let a suspended CronJob, BoardJob or Job continue"],
+    ["suspend", `stop an application or a Job, or start no more runs of a ${scheduled}, until it is resumed`],
+    ["resume", `start a stopped application, or let a suspended Job, ${scheduled} continue`],
   ] as const) {
     const command = namespacedCommand(program.command(word).description(description))
       .argument("<objects...>", "as in app/notes or cronjob/backup")

@@ -34,7 +34,7 @@ export function addCreatingCommands(
       });
   addDataCommands(create, addKind, io);
   addApplicationCommands(create, addKind);
-  for (const kind of kinds) kind.addCreateCommand(create, addKind, open);
+  for (const { job } of kinds) job?.addCreateCommand(create, addKind, open);
   addAccountCommands(create, addKind);
   namespacedCommand(create.command("job").description("run a CronJob now"))
     .argument("<name>", "name of the new Job")
