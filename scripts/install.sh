@@ -305,6 +305,9 @@ else
   have arping || install_if_possible iputils-arping "this board answers for no Service's own address on the LAN"
   if lacks_docker_client; then install_if_possible docker-cli "this board has no docker command, as for 'docker load'"; fi
 fi
+if grep -qsx DEVTYPE=wlan /sys/class/net/*/uevent && ! have iw && [ ! -x /usr/sbin/iw ]; then
+  install_if_possible iw "this board does not report the name and signal of its Wi-Fi"
+fi
 if [[ " ${missing[*]} " == *" nftables "* ]]; then require_kernel "Only the packages above were installed"; fi
 if [ "$engine" = podman ] || [ "$chosen_engine" = podman ]; then
   step "engine"

@@ -78,7 +78,7 @@ Maintainer: The Bramble developers <bramble@localhost>
 Installed-Size: ${installedKilobytes}
 Depends: libc6 (>= 2.28), libstdc++6 (>= 9), libgcc-s1, iproute2, wireguard-tools, nftables, util-linux, procps
 Recommends: docker-cli | docker.io | docker-ce-cli | moby-cli | podman, docker.io | docker-ce | moby-engine | podman, iptables, conntrack, iputils-arping, unbound
-Suggests: haproxy, lego, git, kustomize, openssh-client, restic, nfs-common, wireguard-go, kubernetes-client
+Suggests: haproxy, lego, git, kustomize, openssh-client, restic, nfs-common, iw, wireguard-go, kubernetes-client
 Section: admin
 Priority: optional
 Description: orchestrator for small fleets of boards that speaks the Kubernetes API

@@ -1,6 +1,7 @@
 /** Reads the voter's list of boards, and formats its measurements for tables. */
 import { z } from "zod";
 import { httpStatus, ignoreStatus } from "../api/send-request.ts";
+import { describeConnection } from "../protocol/telemetry/board-connection.ts";
 import { boardListPath, type ListedBoard, listedBoardSchema } from "../protocol/telemetry/board-list.ts";
 import type { ObjectSession } from "./objects/object-session.ts";
 import type { ShownTable } from "./objects/table-text.ts";
@@ -15,15 +16,18 @@ export async function readBoardList(session: ObjectSession): Promise<readonly Li
   return answer === undefined ? undefined : answerSchema.parse(answer).boards;
 }
 
-/** Adds disk and temperature to a table of Nodes, after its own columns. Voters keep them in memory, not in the Node. */
+/** Adds disk, temperature and link to a table of Nodes, after its own columns. Voters keep them in memory, not in the Node. */
 export async function addMeasurements(session: ObjectSession, table: ShownTable): Promise<ShownTable> {
   const boards = await readBoardList(session);
   if (boards === undefined) return table;
   const byName = new Map(boards.map(({ node, metrics }) => [node, metrics]));
-  const added = ["Disk", "Temp"].map((name) => ({ name, priority: 1 }));
+  const added = ["Disk", "Temp", "Link"].map((name) => ({ name, priority: 1 }));
   const rows = table.rows.map(({ cells, metadata }) => {
     const metrics = byName.get(metadata.name ?? "");
-    return { metadata, cells: [...cells, formatUsedShare(metrics?.disk), formatTemperature(metrics)] };
+    return {
+      metadata,
+      cells: [...cells, formatUsedShare(metrics?.disk), formatTemperature(metrics), formatLink(metrics)],
+    };
   });
   return { ...table, columnDefinitions: [...table.columnDefinitions, ...added], rows };
 }
@@ -34,4 +38,8 @@ export function formatUsedShare({ usedBytes = 0, totalBytes = 0 } = {}): string 
 
 export function formatTemperature(metrics: ListedBoard["metrics"]): string | undefined {
   return metrics?.temperatureCelsius?.toFixed(0).concat("°C");
+}
+
+export function formatLink(metrics: ListedBoard["metrics"]): string | undefined {
+  return metrics?.connection && describeConnection(metrics.connection);
 }

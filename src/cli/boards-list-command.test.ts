@@ -17,7 +17,10 @@ const boards: ListedBoard[] = [
   {
     node: "till-9",
     status: sampleStatus({ site: "leeds", labels: { shop: "1" } }),
-    metrics: sampleMetrics({ temperatureCelsius: 82 }),
+    metrics: sampleMetrics({
+      temperatureCelsius: 82,
+      connection: { kind: "wifi", interface: "wlan0", network: "Barn\u001b[2J", signalDbm: -80 },
+    }),
     versions: [{ name: "kiosk:1", isBehind: false, pinnedSince: "2026-01-01T00:00:00Z" }],
     seenMs: nowMs - 3_000,
   },
@@ -50,7 +53,7 @@ async function run(line: string, status = 200) {
 it("shows each board's site, measurements, labels and versions", async () => {
   expect((await list("")).out.split("\n")).toEqual([
     "NAME      STATUS             SITE    SEEN   TEMP   DISK   LABELS    VERSIONS",
-    "till-9    Ready              leeds   3s     82°C   38%    shop=1    kiosk:1 (pinned for 20d)",
+    "till-9    Ready,WeakSignal   leeds   3s     82°C   38%    shop=1    kiosk:1 (pinned for 20d)",
     "till-10   NotReady,Offline   -       5h     51°C   95%    shop=10   last known: kiosk:2 (failing, behind)",
     "",
   ]);
@@ -61,6 +64,7 @@ it.each([
   ["--pinned --hot", "till-9"],
   ["--search shop=1", "till-9"],
   ["--search KIOSK:2", "till-10"],
+  ["--search weak", "till-9"],
   ["--boards shop=10", "till-10"],
   ["--troubled -l shop=1", "till-9"],
 ])("%s finds %s", async (options, name) => {
@@ -81,8 +85,14 @@ it.each([403, 404])("lists the Nodes if the voter answers %i, but ignores no fil
   expect((await list("--hot", status)).err).toContain("leave out the filters");
 });
 
-it("adds disk and temperature to `get boards -o wide`, and leaves kubectl's table alone", async () => {
-  expect((await run("get boards -o wide")).out).toBe("NAME     DISK   TEMP\ntill-9   38%    82°C\n");
+it("adds disk, temperature and link to `get boards -o wide`, and leaves kubectl's table alone", async () => {
+  expect((await run("get boards -o wide")).out).toBe(
+    "NAME     DISK   TEMP   LINK\ntill-9   38%    82°C   Wi-Fi Barn [2J (-80 dBm, weak)\n",
+  );
   for (const plain of [run("get boards -o wide", 403), run("get nodes -o wide"), run("get boards")])
     expect(await plain).toMatchObject({ out: "NAME\ntill-9\n", err: "" });
+});
+
+it("describes a board with its link", async () => {
+  expect((await run("describe board till-9")).out).toContain("\nLink: Wi-Fi Barn [2J (-80 dBm, weak)\n");
 });

@@ -6,6 +6,7 @@ import { listObjects } from "../api/requests/plain-objects.ts";
 import { matchesRequirements } from "../api/selectors/label-selector.ts";
 import { formatBoardNames } from "../lib/board-names.ts";
 import { UsageError } from "../lib/errors.ts";
+import { isSignalWeak } from "../protocol/telemetry/board-connection.ts";
 import {
   type BoardMark,
   boardMarks,
@@ -17,7 +18,7 @@ import {
 import { sortNotableFirst } from "../protocol/telemetry/board-versions.ts";
 import { createBoardSearch } from "../protocol/telemetry/search-boards.ts";
 import { type BoardChoice, compareBoardNames, parseBoardSelector } from "./board-choice.ts";
-import { formatTemperature, formatUsedShare, readBoardList } from "./board-measurements.ts";
+import { formatLink, formatTemperature, formatUsedShare, readBoardList } from "./board-measurements.ts";
 import { getObjects } from "./objects/get-command.ts";
 import type { PlaceFlags } from "./objects/object-options.ts";
 import type { ObjectSession } from "./objects/object-session.ts";
@@ -81,6 +82,7 @@ function formatBoards(boards: readonly ListedBoard[], isWide: boolean, nowMs: nu
     ["MEMORY", ({ metrics }) => formatUsedShare(metrics?.memory)],
     ["ROLE", ({ status }) => (status?.leader ? "leader" : status?.voter ? "voter" : undefined)],
     ["ADDRESS", ({ status }) => status?.address],
+    ["LINK", ({ metrics }) => formatLink(metrics)],
     ["BRAMBLE", ({ status }) => versionOfKubelet(status?.version ?? "")],
   ];
   const columns: readonly Column[] = [
@@ -102,12 +104,13 @@ function formatBoards(boards: readonly ListedBoard[], isWide: boolean, nowMs: nu
 }
 
 /** Begins with the words of `kubectl get nodes`. */
-function describeStatus({ status }: ListedBoard): string {
+function describeStatus({ status, metrics }: ListedBoard): string {
   return [
     status?.ready ? "Ready" : "NotReady",
     ...(status?.state === "offline" ? ["Offline"] : []),
     ...(status?.ready && status.health !== undefined ? ["Degraded"] : []),
     ...(status?.cordoned ? ["SchedulingDisabled"] : []),
+    ...(isSignalWeak(metrics?.connection) ? ["WeakSignal"] : []),
   ].join(",");
 }
 

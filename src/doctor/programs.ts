@@ -69,6 +69,7 @@ export const programs: readonly Program[] = [
   { name: "nsenter", debianPackage: "util-linux", use: "the pod network" },
   { name: "sysctl", debianPackage: "procps", use: "the kernel's network settings" },
   { name: "mount", debianPackage: "mount", use: "volumes" },
+  { name: "iw", debianPackage: "iw", use: "the name and signal of a board's Wi-Fi" },
   {
     name: "haproxy",
     debianPackage: "haproxy",

@@ -247,3 +247,15 @@ it("tells a workload again when its autoscaler changes, and when a CronJob runs 
   await client.delete(autoscalerResource, placeOf("web"));
   await soon("deployments/web").not.toHaveProperty("autoscaler");
 });
+
+it("publishes a board's connection with each measurement, though the board sends it only when it changes", async () => {
+  const { client, soonAt, measure } = await startTelemetry();
+  await createDaemonSet(client, {});
+  await soonAt("nodes/b1/status").toHaveProperty("state");
+  const connection = { kind: "wifi", interface: "wlan0", network: "Barn", signalDbm: -60 };
+  measure({ connection });
+  measure({ metrics: { ...metrics, pods: 2 } });
+  await soonAt("nodes/b1/metrics").toMatchObject({ pods: 2, connection });
+  measure({ connection: { kind: "cable", interface: "eth0" } });
+  await soonAt("nodes/b1/metrics").toHaveProperty("connection", { kind: "cable", interface: "eth0" });
+});

@@ -1,11 +1,12 @@
 /** Computes a board's published measurements from its readings. Pure. */
 
 import { epochMs, type FleetDate, type KernelDate, kernelDate, kernelMs, msBetween } from "../../lib/dates.ts";
-import type { NodeMesh, NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
+import type { BoardConnection, NodeMesh, NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
 import type { BoardReading, PeerTraffic } from "./ports.ts";
 
 /** The number of WireGuard peers in a report. Those with the latest handshakes are listed; beyond `min`, only those with one. */
 const peersListed = { min: 7, max: 32 };
+const signalStepDb = 5;
 const never = kernelDate(0);
 
 /** One moment, by the fleet's date and by the kernel's. */
@@ -59,6 +60,14 @@ export function meshMetrics(peers: readonly PeerTraffic[], { now, kernelNow }: D
       }))
       .sort((one, other) => (one.node < other.node ? -1 : 1)),
   };
+}
+
+/** Rounds the signal. It keeps the reported value until it is a whole step away, because it wavers all the time. */
+export function steadyConnection(read: BoardConnection, reported: BoardConnection | undefined): BoardConnection {
+  if (read.signalDbm === undefined) return read;
+  const before = reported?.network === read.network ? reported?.signalDbm : undefined;
+  const isNear = before !== undefined && Math.abs(read.signalDbm - before) < signalStepDb;
+  return { ...read, signalDbm: isNear ? before : signalStepDb * Math.round(read.signalDbm / signalStepDb) };
 }
 
 /** Returns the CPU's busy share between two readings; undefined if no time has passed or the counters were reset. */

@@ -1,5 +1,6 @@
 /** The interface through which a board is measured; implemented in `platform`. */
 import type { KernelDate } from "../../lib/dates.ts";
+import type { BoardConnection } from "../../protocol/telemetry/node-telemetry.ts";
 import type { OpenPort } from "../../protocol/telemetry/open-ports.ts";
 import type { UsageReading } from "../ports/machine.ts";
 import type { RuntimeContainer } from "../ports/runtime.ts";
@@ -31,6 +32,9 @@ interface Amount {
 export interface BoardGauge {
   read(): Promise<BoardReading>;
 }
+
+/** Reads what the interface of `BoardReading.link` is, with the exact signal. Undefined without one; never rejects. */
+export type ConnectionGauge = () => Promise<BoardConnection | undefined>;
 
 /** The mesh interface's counters for one peer. */
 export interface PeerTraffic {

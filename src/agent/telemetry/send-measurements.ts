@@ -6,17 +6,19 @@
 import type { Environment } from "../../client/controller.ts";
 import { kernelNow } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { sameJson } from "../../lib/same-json.ts";
 import type { BridgeTelemetry } from "../../protocol/telemetry/bridge-telemetry.ts";
 import type { BoardTelemetry, HomeTelemetryCarrier, PodUsage, VolumeUse } from "../../protocol/telemetry/carriers.ts";
-import type { DiskWrites, UplinkUse } from "../../protocol/telemetry/node-telemetry.ts";
+import type { BoardConnection, DiskWrites, UplinkUse } from "../../protocol/telemetry/node-telemetry.ts";
 import type { PodPorts } from "../../protocol/telemetry/open-ports.ts";
-import { meshMetrics, nodeMetrics } from "./plan.ts";
-import type { BoardGauge, BoardReading, MeshGauge } from "./ports.ts";
+import { meshMetrics, nodeMetrics, steadyConnection } from "./plan.ts";
+import type { BoardGauge, BoardReading, ConnectionGauge, MeshGauge } from "./ports.ts";
 
 export interface MeasurementSenderOptions extends Environment {
   readonly carrier: HomeTelemetryCarrier;
   readonly gauge: BoardGauge;
   readonly mesh: MeshGauge;
+  readonly connection?: ConnectionGauge | undefined;
   readonly volumes?: (() => Promise<readonly VolumeUse[]>) | undefined;
   readonly uplink?: (() => UplinkUse) | undefined;
   readonly diskWrites?: (() => DiskWrites | undefined) | undefined;
@@ -38,6 +40,7 @@ export class MeasurementSender {
   readonly #options: MeasurementSenderOptions;
   readonly #signal: AbortSignal;
   #before: BoardReading | undefined;
+  #connection: BoardConnection | undefined;
   #round = 0;
   #cancel = () => {};
   #isUnderWay = false;
@@ -94,7 +97,10 @@ export class MeasurementSender {
     const { gauge, mesh, podCount, clock } = this.#options;
     const withMesh = this.#round < meshEvery || this.#round % meshEvery === 0;
     const uplink = this.#round % uplinkEvery === 0 ? this.#options.uplink?.() : undefined;
+    // A message may be lost, and another voter may have restarted.
+    const isRepeatDue = this.#round < meshEvery || this.#round % uplinkEvery === 0;
     this.#round += 1;
+    const connection = await this.#readConnectionNews(isRepeatDue);
     // This may take a moment, which must not count as a difference between the clocks.
     const ports = (await this.#options.ports?.()) ?? [];
     const usage = (await this.#options.usage?.()) ?? [];
@@ -111,11 +117,19 @@ export class MeasurementSender {
       ...(bridges.length > 0 && { bridges: { measured: metrics.measured, bridges } }),
       ...(peers !== undefined && { mesh: meshMetrics(peers, dates) }),
       ...(uplink !== undefined && { uplink }),
+      ...(connection !== undefined && { connection }),
       ...(volumes.length > 0 && { volumes: [...volumes] }),
       ...(ports.length > 0 && { ports }),
       ...(usage.length > 0 && { usage }),
       ...(jobsMark !== undefined && { jobsMark }),
     };
+  }
+
+  async #readConnectionNews(isRepeatDue: boolean): Promise<BoardConnection | undefined> {
+    const read = await this.#options.connection?.();
+    const before = this.#connection;
+    this.#connection = read && steadyConnection(read, before);
+    return isRepeatDue || !sameJson(this.#connection, before) ? this.#connection : undefined;
   }
 }
 

@@ -6,6 +6,7 @@ import { parsePlainList } from "../../api/requests/plain-objects.ts";
 import { fieldEquals } from "../../api/selectors/field-selector.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
+import { formatLink, readBoardList } from "../board-measurements.ts";
 import { textTable } from "../output.ts";
 import { describeWrites } from "../writes-text.ts";
 import { findWorkloadTargets } from "./application-targets.ts";
@@ -61,13 +62,12 @@ async function describeTargets(
     const query = flags.selector === undefined ? {} : { labelSelector: flags.selector };
     const body = await session.request({ method: "GET", path: session.pathOf(target), query });
     const objects = target.name === undefined ? parsePlainList(body).items : [parsePlainObject(body)];
-    const writes = target.kind.kind === "Node" ? await readWrites(session) : [];
+    const measured = target.kind.kind === "Node" ? await describeMeasurements(session) : undefined;
     const verbs = await findKindCommands(kinds, target.kind)?.load();
     for (const object of objects) {
       const text = (await verbs?.describe(session, object)) ?? describeObject(object);
       const events = flags.showEvents ? await describeEvents(session, target.kind, object) : "";
-      const own = writes.find(({ node }) => node === object.metadata.name);
-      texts.push(`${text}${own === undefined ? "" : `Disk Writes: ${describeWrites(own)}\n`}${events}`);
+      texts.push(`${text}${measured?.(object.metadata.name) ?? ""}${events}`);
     }
   }
   if (texts.length === 0) session.io.err("No resources found.\n");
@@ -75,9 +75,16 @@ async function describeTargets(
 }
 
 /** The voters have these figures in memory, because each change of a Node is itself a write. The users of a namespace do not get them. */
-async function readWrites(session: ObjectSession) {
+async function describeMeasurements(session: ObjectSession): Promise<(board: string | undefined) => string> {
   const answer = await session.request({ method: "GET", path: overviewPath }).catch(() => undefined);
-  return overviewSchema.safeParse(answer).data?.writes ?? [];
+  const writes = overviewSchema.safeParse(answer).data?.writes ?? [];
+  const boards = await readBoardList(session).catch(() => undefined);
+  return (board) => {
+    const link = formatLink(boards?.find(({ node }) => node === board)?.metrics);
+    const own = writes.find(({ node }) => node === board);
+    const lines = [link && `Link: ${link}\n`, own && `Disk Writes: ${describeWrites(own)}\n`];
+    return lines.join("");
+  };
 }
 
 /** Formats an object under readable headings, without the metadata that only programs need. */

@@ -3,6 +3,7 @@
 import { useSignal } from "@preact/signals";
 import { describeWay } from "../../api/link-way.ts";
 import { versionOfKubelet } from "../../api/release-version.ts";
+import { describeConnection, isSignalWeak } from "../../protocol/telemetry/board-connection.ts";
 import { Sections } from "../extension.tsx";
 import { administerFleet } from "../link/administer-fleet.ts";
 import { ActionButton, notAllowed, useIsAllowed } from "../parts/actions.tsx";
@@ -81,6 +82,7 @@ function BoardCondition({ board }: { readonly board: BoardState }) {
         {status?.cordoned === true && <Badge tone="warning">cordoned</Badge>}
         {metrics?.underVoltage === true && <Badge tone="bad">low voltage</Badge>}
         {metrics?.throttled === true && <Badge tone="warning">throttled</Badge>}
+        {isSignalWeak(metrics?.connection) && <Badge tone="warning">weak Wi-Fi</Badge>}
         <span class="quiet">
           Last seen: <Ago atMs={lastMessageAtMs(board)} />
         </span>
@@ -134,6 +136,7 @@ function BoardFacts({ board: { status, metrics } }: { readonly board: BoardState
       facts={[
         ["Model", status?.model],
         ["Internal IP", status?.address],
+        ["Link", metrics?.connection && describeConnection(metrics.connection)],
         ["Reaches the fleet at", status?.way && describeWay(status.way)],
         ["Uptime", metrics && formatAge(metrics.uptimeSeconds * 1000)],
         ["Load (1 min)", metrics?.load1.toFixed(2)],

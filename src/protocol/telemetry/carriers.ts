@@ -5,7 +5,7 @@
 
 import { z } from "zod";
 import { nodeBridgesSchema } from "./bridge-telemetry.ts";
-import { nodeMeshSchema, nodeMetricsSchema, uplinkUseSchema } from "./node-telemetry.ts";
+import { boardConnectionSchema, nodeMeshSchema, nodeMetricsSchema, uplinkUseSchema } from "./node-telemetry.ts";
 import { podPortsSchema } from "./open-ports.ts";
 import { downloadSchema } from "./workload-telemetry.ts";
 
@@ -41,6 +41,8 @@ export const boardTelemetrySchema = z.object({
   /** The disk usage of volumes. Sent with `metrics`; absent on a board without volumes. */
   volumes: z.array(volumeUseSchema).max(10_000).optional(),
   uplink: uplinkUseSchema.optional(),
+  /** Sent with `metrics` when it has changed, and seldom otherwise. Voters add the latest one to each `metrics`. */
+  connection: boardConnectionSchema.optional(),
   /** Sent with `metrics`; absent on a board where no MqttBridge runs. */
   bridges: nodeBridgesSchema.optional(),
   /** Sent with `metrics`. The ports of a pod that is not listed are unknown. */

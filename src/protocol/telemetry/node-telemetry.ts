@@ -53,6 +53,15 @@ export const diskWritesSchema = z.object({
 });
 export type DiskWrites = z.infer<typeof diskWritesSchema>;
 
+export const boardConnectionSchema = z.object({
+  kind: z.enum(["cable", "wifi", "other"]).meta({ description: "`other` is a modem or a VPN." }),
+  interface: z.string().max(32),
+  network: z.string().max(64).optional().meta({ description: "The Wi-Fi network's name." }),
+  signalDbm: z.int().optional().meta({ description: "In steps of 5. Weak from -75 down." }),
+  problem: z.string().max(256).optional().meta({ description: "Why name and signal are unknown." }),
+});
+export type BoardConnection = z.infer<typeof boardConnectionSchema>;
+
 export const nodeMetricsSchema = z.object({
   measured: z.iso.datetime().meta({ description: "The time of the measurement, by the board's clock." }),
   clockBehindSeconds: z.number().optional().meta({
@@ -84,6 +93,7 @@ export const nodeMetricsSchema = z.object({
     description:
       "Traffic since the board started, on the interface of the default route, or of the LAN if there is no such route.",
   }),
+  connection: boardConnectionSchema.optional().meta({ description: "What that interface is." }),
   pods: z.int().nonnegative().meta({ description: "The number of pods on the board." }),
 });
 export type NodeMetrics = z.infer<typeof nodeMetricsSchema>;

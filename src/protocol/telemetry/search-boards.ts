@@ -1,11 +1,12 @@
 /** The search for boards by text, in the dashboard and in `bramble boards list --search`. Pure. */
 import { matchesRequirements } from "../../api/selectors/label-selector.ts";
 import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
+import { describeConnection } from "./board-connection.ts";
 import { findSite, type ListedBoard, listOwnLabels } from "./board-list.ts";
 
 /**
  * A board must match every word. A word with `=` is a label selector and matches exactly, so that `shop=1` does not tick
- * the boards of shop 10. Any other word may be part of a name, site, label, version, model or address.
+ * the boards of shop 10. Any other word may be part of a name, site, label, version, model, address or link.
  */
 export function createBoardSearch(text: string): (board: ListedBoard) => boolean {
   const tests = (text.match(/\S+/g) ?? []).map((word) => {
@@ -20,9 +21,10 @@ export function createBoardSearch(text: string): (board: ListedBoard) => boolean
 }
 
 function joinWords(board: ListedBoard): string {
-  const { node, status, versions } = board;
+  const { node, status, metrics, versions } = board;
   const names = versions.map(({ name }) => name);
-  return [node, findSite(board), status?.model, status?.address, ...listOwnLabels(board), ...names]
+  const link = metrics?.connection && describeConnection(metrics.connection);
+  return [node, findSite(board), status?.model, status?.address, link, ...listOwnLabels(board), ...names]
     .join(" ")
     .toLowerCase();
 }

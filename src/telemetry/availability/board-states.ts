@@ -141,9 +141,10 @@ export class BoardStates {
     }
     const before = this.#telemetry.get(board);
     const heardMs = epochMs(this.#options.clock.now());
+    const { connection = before?.metrics?.connection } = telemetry;
     this.#telemetry.set(board, {
       ...before,
-      ...(metrics && { metrics, volumes, bridges, ports }),
+      ...(metrics && { metrics: { ...metrics, ...(connection && { connection }) }, volumes, bridges, ports }),
       ...(mesh && { mesh }),
       ...(uplink && { uplink }),
       ...(downloads && { downloads }),

@@ -44,6 +44,7 @@ import { readBoardCapacity } from "../../../platform/host/measurements/board-cap
 import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
 import { boardMeter } from "../../../platform/host/measurements/board-meter.ts";
 import { boardMetrics } from "../../../platform/host/measurements/board-metrics.ts";
+import { connectionGauge } from "../../../platform/host/measurements/connection-gauge.ts";
 import { containerGauge, usageGauge } from "../../../platform/host/measurements/container-gauge.ts";
 import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
 import { hardwareReader } from "../../../platform/host/measurements/hardware-reader.ts";
@@ -230,6 +231,7 @@ function startMeasuring(
       carrier,
       gauge,
       mesh,
+      connection: connectionGauge(context.clock),
       volumes: services.volumeUse,
       uplink: services.uplinkUse,
       diskWrites: services.diskWrites,

@@ -1,4 +1,5 @@
 /** What both tables of boards have: the button for a new board, and the cells for a name and a temperature. */
+import { isSignalWeak } from "../../../protocol/telemetry/board-connection.ts";
 import { mayInvite } from "../../link/may-invite.ts";
 import { useIsAllowed } from "../../parts/actions.tsx";
 import { Badge } from "../../parts/figures.tsx";
@@ -14,7 +15,8 @@ export function AddBoardButton() {
   );
 }
 
-export function NameCell({ row: { node, status } }: { readonly row: BoardRow }) {
+export function NameCell({ row: { node, status, metrics } }: { readonly row: BoardRow }) {
+  const isWeak = isSignalWeak(metrics?.connection);
   return (
     <td class="cell-name">
       <a class="stretched" href={hrefOf({ view: "board", node })}>
@@ -23,6 +25,9 @@ export function NameCell({ row: { node, status } }: { readonly row: BoardRow }) 
       {status?.leader === true && <Badge tone="busy">leader</Badge>}
       {status?.voter === true && !status.leader && <Badge tone="quiet">voter</Badge>}
       {status?.cordoned === true && <Badge tone="warning">cordoned</Badge>}
+      {metrics?.connection?.kind === "wifi" && (
+        <Badge tone={isWeak ? "warning" : "quiet"}>{isWeak ? "weak Wi-Fi" : "Wi-Fi"}</Badge>
+      )}
     </td>
   );
 }

@@ -2,7 +2,7 @@
 import { readlink, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { BoardGauge, BoardReading } from "../../../agent/telemetry/ports.ts";
-import { defaultLink } from "../network/default-link.ts";
+import { mainLink } from "../network/default-link.ts";
 import { isInstalled, runCommand } from "../run-command.ts";
 import { boardUsage } from "./board-meter.ts";
 import { diskOfLink, emmcLifeUsedPercent, smartCommand, smartLifeUsedPercent } from "./disk-life.ts";
@@ -103,15 +103,6 @@ function processorTimes(stat: string): BoardReading["cpu"] {
   const total = ticks.reduce((sum, each) => sum + each, 0);
   const [, , , idle = 0, waiting = 0] = ticks;
   return { busyMs: (total - idle - waiting) * msPerTick, totalMs: total * msPerTick };
-}
-
-/** Returns the interface of the default route, or the first LAN interface if there is no default route. */
-function mainLink(route: string): string | undefined {
-  const names = route
-    .split("\n")
-    .slice(1)
-    .map((line) => line.split(/\s+/)[0] ?? "");
-  return defaultLink(route) ?? names.find((name) => name !== "" && !/^(docker|br-|bramble)/.test(name));
 }
 
 /** Parses the throttling bits. 0: under-voltage now; 1: frequency capped; 2: throttled; 3: soft temperature limit. */

@@ -1,16 +1,18 @@
 /** Reads the hardware with `systeminformation`, which runs a dozen programs. Only short-lived processes load it. */
 import { readdir, readFile } from "node:fs/promises";
 import { totalmem } from "node:os";
-import { blockDevices, cpu, osInfo, system, usb, wifiConnections } from "systeminformation/linux";
+import { blockDevices, cpu, osInfo, system, usb } from "systeminformation/linux";
 import { toOneLine } from "../../../lib/one-line.ts";
 import type { BoardHardware } from "../../../protocol/board-hardware.ts";
 import { isInstalled, searchPath } from "../run-command.ts";
+import { listKernelDirectory, readKernelFile } from "./kernel-text.ts";
+import { readWifi } from "./read-wifi.ts";
 
 export async function readHardware(): Promise<BoardHardware> {
-  // `iw` and `dmidecode` are in /usr/sbin.
+  // `dmidecode` is in /usr/sbin.
   process.env["PATH"] = searchPath();
-  const [machine, processor, os, blocks, devices, connections] = await Promise.all([
-    ...([system(), cpu(), osInfo(), blockDevices(), usb(), wifiConnections()] as const),
+  const [machine, processor, os, blocks, devices, wifi] = await Promise.all([
+    ...([system(), cpu(), osInfo(), blockDevices(), usb(), listWifi()] as const),
   ]);
   // Boards other than a Raspberry Pi have their model name only in the device tree.
   const ownName = (await readFile("/proc/device-tree/model", "utf8").catch(() => "")).replaceAll("\0", "");
@@ -32,14 +34,19 @@ export async function readHardware(): Promise<BoardHardware> {
     usb: (devices ?? [])
       .filter(({ id }) => !String(id).startsWith(rootHubVendor))
       .map(({ id, vendor, manufacturer, name }) => ({ id: String(id), name: joinWords(vendor || manufacturer, name) })),
-    wifi: (connections ?? []).map(({ networkInterface, ssid, signalLevel, frequency }) => ({
-      interface: networkInterface,
-      network: joinWords(ssid),
-      signalDbm: signalLevel ?? undefined,
-      megahertz: frequency || undefined,
-    })),
+    wifi,
     notes: await missingPrograms(),
   };
+}
+
+async function listWifi(): Promise<BoardHardware["wifi"]> {
+  const joined: BoardHardware["wifi"] = [];
+  for (const name of listKernelDirectory("/sys/class/net")) {
+    if (!/^DEVTYPE=wlan$/m.test(readKernelFile(`/sys/class/net/${name}/uevent`))) continue;
+    const { network, signalDbm, megahertz } = await readWifi(name);
+    if (network !== undefined) joined.push({ interface: name, network, signalDbm, megahertz });
+  }
+  return joined;
 }
 
 /** The Linux Foundation's vendor id: each USB controller appears as a root hub with it. */
@@ -58,7 +65,7 @@ function joinWords(...parts: readonly (string | null | undefined)[]): string {
 async function missingPrograms(): Promise<string[]> {
   const needs = [
     { folder: "/sys/bus/usb/devices", program: "lsusb", note: "USB devices are not listed: apt-get install usbutils" },
-    { folder: "/sys/class/ieee80211", program: "iw", note: "Wi-Fi may not be listed: apt-get install iw" },
+    { folder: "/sys/class/ieee80211", program: "iw", note: "Wi-Fi is not listed: apt-get install iw" },
   ];
   const notes: string[] = [];
   for (const { folder, program, note } of needs)

@@ -12,3 +12,12 @@ export function defaultLinks(routes: string): string[] {
     .sort(([, , , , , , one], [, , , , , , other]) => Number(one) - Number(other))
     .map(([link = ""]) => link);
 }
+
+/** Returns the interface of the default route, or the first LAN interface if there is no default route. */
+export function mainLink(route: string): string | undefined {
+  const names = route
+    .split("\n")
+    .slice(1)
+    .map((line) => line.split(/\s+/)[0] ?? "");
+  return defaultLink(route) ?? names.find((name) => name !== "" && !/^(docker|br-|bramble)/.test(name));
+}
