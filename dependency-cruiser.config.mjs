@@ -58,7 +58,7 @@ export const layers = [
   ["rollouts", "volumes"],
   ["backups", "board-jobs", "compose", "sites", "upgrades"],
   ["demo", "deploy", "history", "install", "names", "sources", "theft", "updates"],
-  ["bridges", "ingress"],
+  ["board-settings", "bridges", "ingress"],
   ["applications"],
 ];
 

@@ -57,6 +57,7 @@ export const firstReleases = {
   ClearedExports: "0.9.0",
   LayerDifferences: "0.9.0",
   BoardJobs: "0.9.0",
+  BoardSettings: "0.9.0",
 } as const;
 
 export type FeatureName = keyof typeof firstReleases;

@@ -4,9 +4,9 @@ import { parseDocument } from "yaml";
 import { z } from "zod";
 import { findBoardLabelProblem } from "../api/board-labels.ts";
 import type { UnquotedValue } from "../api-machinery/yaml/unquoted-values.ts";
+import { isSsid, sshKeyPattern } from "../lib/host-settings.ts";
 import { parseJoinToken } from "../lib/join-token.ts";
 import { textOfBytes } from "../lib/text-of-bytes.ts";
-import { utf8Length } from "../lib/utf8-length.ts";
 import { laptopRequestSchema } from "../protocol/first-sign-in.ts";
 import { nodeNamePattern } from "../protocol/join-exchange.ts";
 import { parseServer } from "./option-values.ts";
@@ -24,7 +24,7 @@ const wifiSchema = z.strictObject({
   country: z
     .string()
     .regex(/^[A-Z]{2}$/, "must be two capital letters, such as DE: they decide which channels are allowed"),
-  network: z.string().refine((name) => utf8Length(name) >= 1 && utf8Length(name) <= 32, "must be 1 to 32 bytes"),
+  network: z.string().refine(isSsid, "must be 1 to 32 bytes"),
   /** The WPA2 or WPA3 password; absent for an open network, or after the board has removed it from the file. */
   password: z.string().min(8, "has at least 8 characters").max(63, "has at most 63 characters").optional(),
 });
@@ -36,9 +36,7 @@ const networkSchema = z.strictObject({
   dns: z.array(z.ipv4()).default([]),
 });
 
-const sshKey = z
-  .string()
-  .regex(/^(ssh-(ed25519|rsa)|ecdsa-sha2-nistp\d+|sk-\S+) [A-Za-z0-9+/=]+( [^\n]*)?$/, "must be a line of a .pub file");
+const sshKey = z.string().regex(sshKeyPattern, "must be a line of a .pub file");
 
 const name = z.string().regex(nodeNamePattern, "must be up to 63 lower-case letters, digits and hyphens");
 

@@ -9,6 +9,7 @@ import { removeLab } from "./remove-lab.ts";
 import { applicationsStory } from "./stories/applications.ts";
 import { backupsStory } from "./stories/backups.ts";
 import { boardJobsStory } from "./stories/board-jobs.ts";
+import { boardSettingsStory } from "./stories/board-settings.ts";
 import { bridgesStory } from "./stories/bridges.ts";
 import { composeStory } from "./stories/compose.ts";
 import { demoStory } from "./stories/demo.ts";
@@ -43,6 +44,7 @@ const sideBySide: Stories = {
   "sites, preparation": prepareSitesStory,
   bridges: bridgesStory,
   "board-jobs": boardJobsStory,
+  "board-settings": boardSettingsStory,
   applications: applicationsStory,
   compose: composeStory,
   deploy: deployStory,

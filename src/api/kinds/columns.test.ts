@@ -77,6 +77,7 @@ describe("columns", () => {
     ImagePin: "Name Image Build Origin Architectures Age",
     ManifestSource: "Name From/wide Revision State Age Message",
     BoardJob: "Name Schedule Phase Boards Age Message",
+    BoardSettings: "Name Phase Boards Age Message",
     MqttBridge: "Name Destination State Backlog Oldest Dropped Age Message",
     LoadedImage: "Name Image Build Size Kept on Age Copies",
     Reboot: "Name Phase Age Message",

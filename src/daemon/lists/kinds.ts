@@ -4,6 +4,7 @@ import type { KindTable } from "../../api/kind-table.ts";
 import { kubernetesKindsWith } from "../../api/resources.ts";
 import { backupScheduleResource } from "../../capabilities/backups/contract/backup-schedule.ts";
 import { boardJobResource } from "../../capabilities/board-jobs/contract/board-job.ts";
+import { boardSettingsResource } from "../../capabilities/board-settings/contract/board-settings.ts";
 import { mqttBridgeResource } from "../../capabilities/bridges/contract/mqtt-bridge.ts";
 import { deviceResource } from "../../capabilities/devices/contract/device.ts";
 import { imagePinResource } from "../../capabilities/images/contract/image-pin.ts";
@@ -23,6 +24,7 @@ export const builtInKinds: KindTable = kubernetesKindsWith([
   alertReceiverResource,
   backupScheduleResource,
   boardJobResource,
+  boardSettingsResource,
   deviceResource,
   imagePinResource,
   imageUpdateResource,

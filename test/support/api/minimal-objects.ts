@@ -46,6 +46,7 @@ export const minimalObjects: Readonly<Record<string, object>> = {
   "bramble.io/v1/ImagePin": { metadata, spec: { ...imageBuild, origin: "pulled" } },
   "bramble.io/v1/ManifestSource": { metadata, spec: { folder: "/srv/fleet", serviceAccountName: "deployer" } },
   "bramble.io/v1/BoardJob": { metadata, spec: { template: jobTemplate } },
+  "bramble.io/v1/BoardSettings": { metadata: { name: "shops" }, spec: { timeZone: "Europe/Berlin" } },
   "bramble.io/v1/MqttBridge": { metadata, spec: { url: "mqtt://192.168.1.5", send: [{ topic: "sensors/#" }] } },
   "bramble.io/v1/LoadedImage": {
     metadata: { name: loadedImageName(imageBuild.image) },

@@ -18,6 +18,7 @@ import { type PlugRequest, plugPath, plugRequestSchema } from "../contract/plug.
 const deedsOfKinds: Readonly<Record<string, string>> = {
   AlertReceiver: "send alerts",
   BackupSchedule: "make backups",
+  BoardSettings: "change a board's settings",
   Device: "use devices",
   LoadedImage: "load images",
   ManifestSource: "read from git",
