@@ -1,80 +1,132 @@
-/** Generates the reference of the command line from the program's own help, as Markdown. */
+/** Generates the reference of the command line from the program's own help, as Markdown. Each text stands in it once. */
 import type { Command, Option } from "commander";
 import { programOfBramble } from "../test/support/cli/bramble-command.ts";
 import { argumentUsage, capitalize, fullName, listRunnable, optionText } from "./command-help.ts";
 
-/** An option that so many commands share, with the same text, is explained only once. */
-const commonOptionUsesMin = 20;
+/** Most commands take all of these, so the page lists those that do not. */
+const fleetFlags = ["--data-dir", "--kubeconfig", "--context"];
+
+/** An option that so many commands share is explained at the top, instead of at the first of them. */
+const commonUsesMin = 12;
+
+/** An argument or an option of a command. */
+interface Parameter {
+  readonly name: string;
+  /** Its row in a table, which is equal for all commands that have the same parameter. */
+  readonly row: string;
+}
 
 /** `docs/command-line.md`. */
 export function commandLineDocument(): string {
   const commands = listRunnable(programOfBramble());
-  const uses = Map.groupBy(commands.flatMap(listShownOptions), renderOptionRow);
-  const commonRows = [...uses].filter(([, options]) => options.length >= commonOptionUsesMin).map(([row]) => row);
-  const firstUsers = new Map(
-    commands
-      .toReversed()
-      .flatMap((command) => listShownOptions(command).map((option) => [renderOptionRow(option), command] as const)),
+  const users = Map.groupBy(
+    commands.flatMap((command) => listParameters(command).map(({ row }) => ({ row, command }))),
+    ({ row }) => row,
   );
+  const commonRows = [...users].filter(([, uses]) => uses.length >= commonUsesMin).map(([row]) => row);
+  const explainerOf = ({ row }: Parameter) => (commonRows.includes(row) ? undefined : users.get(row)?.[0]?.command);
   return `${[
     "# The command line",
-    "`bramble help <command>` prints the same text, with all options of that command.\n" +
+    "`bramble help <command>` prints the same text, with all options of that command. Here, an option or argument that several\n" +
+      "commands share is explained only once, and the others link to it after *Also*.\n" +
       "This page is generated from the program by `node scripts/command-line-docs.ts`.",
     renderContents(commands),
     "## Common options",
-    "Many commands take these options. Their usage lines show them without the value.",
+    ...renderFleetOptions(commands),
+    "Many commands also take some of these:",
     ...renderTable("option", commonRows),
-    ...commands.flatMap((command) => renderSection(command, commonRows, firstUsers)),
+    ...commands.flatMap((command) => renderSection(command, explainerOf)),
   ].join("\n\n")}\n`;
 }
 
 /** Links to the first command of each group, in the order of the alphabet. */
 function renderContents(commands: readonly Command[]): string {
-  const groups = Map.groupBy(commands.map(fullName), (name) => name.split(" ")[1]);
-  const links = [...groups].map(([group, [first = ""]]) => `[\`${group}\`](#${first.replaceAll(" ", "-")})`);
+  const groups = Map.groupBy(commands, (command) => shortName(command).split(" ")[0]);
+  const links = [...groups].map(([group, [first]]) => `[\`${group}\`](#${anchorOf(first)})`);
   return links.sort().join("\n");
 }
 
-/** `firstUsers` has, for each option's row, the first command that takes it. Later commands refer to that one. */
+function renderFleetOptions(commands: readonly Command[]): readonly string[] {
+  const rows = new Set(commands.flatMap(listFleetOptions).map(renderOptionRow));
+  const exceptions = Map.groupBy(
+    commands.filter((command) => listFleetOptions(command).length < fleetFlags.length),
+    (command) => renderNames(listFleetOptions(command).map(flagOf)),
+  );
+  return [
+    ...renderTable("option", [...rows]),
+    "Every command takes these three, except:",
+    Array.from(exceptions, ([flags, takers]) => {
+      const taken = flags === "" ? "none of them" : `only ${flags}`;
+      return `- ${renderNames(takers.map(shortName))} take ${taken}.`;
+    }).join("\n"),
+  ];
+}
+
+/** `explainerOf` returns the command whose section explains a parameter; undefined for a common option. */
 function renderSection(
   command: Command,
-  commonRows: readonly string[],
-  firstUsers: ReadonlyMap<string, Command>,
+  explainerOf: (parameter: Parameter) => Command | undefined,
 ): readonly string[] {
-  const options = listShownOptions(command);
-  const common = options.filter((option) => commonRows.includes(renderOptionRow(option)));
-  const own = options.filter((option) => !common.includes(option));
-  const byExplainer = Map.groupBy(own, (option) => firstUsers.get(renderOptionRow(option)) ?? command);
+  const byExplainer = Map.groupBy(listParameters(command), explainerOf);
+  const own = byExplainer.get(command) ?? [];
   const references = [...byExplainer].filter(([other]) => other !== command).map(renderReference);
-  const usage = [
-    fullName(command),
-    ...command.registeredArguments.map(argumentUsage),
-    ...(own.length > 0 ? ["[options]"] : []),
-    ...common.map(({ short, long }) => `[${short ?? long}]`),
-  ];
-  const argumentRows = command.registeredArguments
-    .filter(({ description }) => description !== "")
-    .map((argument) => renderRow(argumentUsage(argument), argument.description));
   return [
-    `## ${fullName(command)}`,
+    `## \`${usageOf(command)}\``,
     `${capitalize(command.description())}.`,
-    `\`\`\`\n${usage.join(" ")}\n\`\`\``,
-    ...renderTable(argumentRows.length > 0 ? "argument" : "option", [
-      ...argumentRows,
-      ...(byExplainer.get(command) ?? []).map(renderOptionRow),
-    ]),
-    ...(references.length > 0 ? [references.join("\n")] : []),
+    ...renderTable(
+      own.every(({ name }) => name.startsWith("-")) ? "option" : "argument",
+      own.map(({ row }) => row),
+    ),
+    ...(references.length > 0 ? [`Also: ${references.join(", ")}.`] : []),
   ];
 }
 
-function renderReference([command, options]: readonly [Command, readonly Option[]]): string {
-  const name = fullName(command);
-  const flags = options.map(({ short, long }) => `\`${long ?? short}\``).join(", ");
-  return `As for [\`${name.replace("bramble ", "")}\`](#${name.replaceAll(" ", "-")}): ${flags}.`;
+function renderReference([command, parameters]: readonly [Command | undefined, readonly Parameter[]]): string {
+  const names = parameters.map(({ name }) => name);
+  const isAllOptions = command && names.length > 3 && names.join() === listOwnOptions(command).map(flagOf).join();
+  const text = isAllOptions ? `the options of \`${shortName(command)}\`` : renderNames(names);
+  return `[${text}](#${anchorOf(command)})`;
 }
 
-function listShownOptions(command: Command): readonly Option[] {
-  return command.options.filter(({ hidden }) => !hidden);
+function usageOf(command: Command): string {
+  return [fullName(command), ...command.registeredArguments.map(argumentUsage)].join(" ");
+}
+
+/** The anchor of a command's section, as GitHub makes it; without a command, that of the common options. */
+function anchorOf(command: Command | undefined): string {
+  const heading = command === undefined ? "common options" : usageOf(command);
+  return heading.replaceAll(/[^\w -]/g, "").replaceAll(" ", "-");
+}
+
+function listParameters(command: Command): readonly Parameter[] {
+  const described = command.registeredArguments.filter(({ description }) => description !== "");
+  return [
+    ...described.map((argument) => {
+      const name = argumentUsage(argument);
+      return { name, row: renderRow(name, argument.description) };
+    }),
+    ...listOwnOptions(command).map((option) => ({ name: flagOf(option), row: renderOptionRow(option) })),
+  ];
+}
+
+function listFleetOptions(command: Command): readonly Option[] {
+  return command.options.filter((option) => !option.hidden && fleetFlags.includes(flagOf(option)));
+}
+
+function listOwnOptions(command: Command): readonly Option[] {
+  return command.options.filter((option) => !option.hidden && !fleetFlags.includes(flagOf(option)));
+}
+
+function flagOf({ long, short }: Option): string {
+  return long ?? short ?? "";
+}
+
+function shortName(command: Command): string {
+  return fullName(command).replace("bramble ", "");
+}
+
+function renderNames(names: readonly string[]): string {
+  return names.map((name) => `\`${name}\``).join(", ");
 }
 
 function renderOptionRow(option: Option): string {

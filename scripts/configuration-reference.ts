@@ -31,9 +31,7 @@ export function configurationReference(): string {
 
 ${property.description}
 
-| values | default | flag |
-|---|---|---|
-| ${valuesOf(property)} | ${defaultOf(option, property)} | \`${option.long}\`${option.envVar === undefined ? "" : `, \`${option.envVar}\``} |
+${[renderValues(property), renderDefault(option, property), renderFlag(option)].filter((each) => each !== "").join(" ")}
 `;
   });
   return `# Configuration
@@ -55,29 +53,33 @@ Run the check on the board itself and as root: some rules need its memory, disk 
 
 A board's name, address, [ports](requirements.md#ports) and fleet are not set here, but by \`bramble init\` and \`bramble join\`.
 
-This page is generated from the program by \`node scripts/configuration-reference.ts\`.
+A value is a text unless its key says otherwise. This page is generated from the program by \`node scripts/configuration-reference.ts\`.
 
 ${chapters.join("\n")}`;
 }
 
 const typeWords: Readonly<Record<string, string>> = {
-  array: "list of texts",
-  boolean: "`true`, `false`",
-  string: "text",
+  array: "A list of texts.",
+  boolean: "`true` or `false`.",
+  string: "",
 };
 
-function valuesOf(property: z.infer<typeof propertySchema>): string {
-  if (property.enum !== undefined) return property.enum.map((value) => `\`${value}\``).join(", ");
-  if (property.maximum === undefined) return typeWords[property.type] ?? property.type;
-  return `${property.type}, ${property.minimum} to ${property.maximum}`;
+function renderValues(property: z.infer<typeof propertySchema>): string {
+  if (property.enum !== undefined) return `One of ${property.enum.map((value) => `\`${value}\``).join(", ")}.`;
+  if (property.maximum === undefined) return typeWords[property.type] ?? `Type: ${property.type}.`;
+  return `From ${property.minimum} to ${property.maximum}.`;
 }
 
-function defaultOf(
+function renderDefault(
   { defaultValueDescription, defaultValue }: Option,
   property: z.infer<typeof propertySchema>,
 ): string {
   const text = String(defaultValueDescription ?? defaultValue ?? property.usually ?? "");
-  return text === "" ? "–" : `\`${text}\``;
+  return text === "" ? "" : `Default: \`${text}\`.`;
+}
+
+function renderFlag({ long, envVar }: Option): string {
+  return envVar === undefined ? `Flag: \`${long}\`.` : `Flag: \`${long}\`, or \`${envVar}\` in the environment.`;
 }
 
 /** Whose flags the file stands in for. */

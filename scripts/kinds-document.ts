@@ -18,10 +18,10 @@ export function kindsDocument(): string {
       "`kubectl` prints a warning when you use one of them.",
     "This page is generated from the kinds and `src/api/effects` by `node scripts/kinds-docs.ts`.",
     "## Kinds",
-    table(["kind", "served as", "used by"], kinds.map(kindRow)),
+    table(["kind", "served as", "used by"], joinEqualRows(kinds.map(kindRow))),
     "Kinds of a CustomResourceDefinition are used by their own controllers.",
     "## Fields without effect yet",
-    table(["field", "behaviour"], Object.entries(fieldsWithoutEffect).flatMap(fieldRows)),
+    table(["field", "behaviour"], joinEqualRows(Object.entries(fieldsWithoutEffect).flatMap(fieldRows))),
   ].join("\n\n")}\n`;
 }
 
@@ -40,11 +40,16 @@ function kindRow(versions: readonly AnyResource[]): readonly string[] {
 
 function fieldRows([definition, fields]: readonly [string, Readonly<Record<string, WithoutEffect>>]) {
   const within = definition.split(".").at(-1);
-  const byText = Map.groupBy(Object.entries(fields), ([, { instead }]) => instead);
-  return Array.from(byText, ([instead, entries]) => [
-    entries.map(([field, without]) => `\`${within}.${field}\`${exceptions(without)}`).join(", "),
-    instead,
+  return Object.entries(fields).map(([field, without]) => [
+    `\`${within}.${field}\`${exceptions(without)}`,
+    without.instead,
   ]);
+}
+
+/** Makes one row of those that differ only in their first cell. */
+function joinEqualRows(rows: readonly (readonly string[])[]): readonly (readonly string[])[] {
+  const groups = Map.groupBy(rows, (cells) => cells.slice(1).join("|"));
+  return Array.from(groups.values(), (equal) => [equal.map(([name]) => name).join(", "), ...(equal[0] ?? []).slice(1)]);
 }
 
 function exceptions({ except = [], only }: WithoutEffect): string {

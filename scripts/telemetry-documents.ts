@@ -30,13 +30,15 @@ function jsonSchema({ title, description, schema }: CataloguedTopic): Record<str
 
 function section(topic: CataloguedTopic): string {
   const { pattern, title, description, retained, plain } = topic;
-  const form = plain ? "plain text" : `JSON, [schema](../config/telemetry-schemas/${title}.schema.json)`;
-  const head = `### \`${pattern}\`\n\n${description} ${retained ? "Retained" : "Not retained"}; ${form}.\n`;
+  const form = plain ? "Plain text" : `[Schema](../config/telemetry-schemas/${title}.schema.json)`;
+  const head = `### \`${pattern}\`\n\n${description} ${retained ? "" : "Not retained. "}${form}.\n`;
   if (plain) return head;
   const first = telemetryCatalogue.find(({ schema }) => schema === topic.schema) ?? topic;
-  return first !== topic
-    ? `${head}Its fields are those of \`${first.pattern}\`.\n`
-    : `${head}\n| field | type | meaning |\n|---|---|---|\n${rows(jsonSchema(topic), "").join("\n")}\n`;
+  if (first !== topic) return `${head}Its fields are those of \`${first.pattern}\`.\n`;
+  const schema = jsonSchema(topic);
+  const others = renderPlainFields(schema);
+  const table = `| field | type | meaning |\n|---|---|---|\n${rows(schema, "").join("\n")}\n`;
+  return `${head}\n${table}${others === "" ? "" : `\nFurther fields: ${others}.\n`}`;
 }
 
 interface Described {
@@ -51,14 +53,34 @@ interface Described {
   readonly additionalProperties?: unknown;
 }
 
+/** A field without a description or fields of its own gets no row: the row of its object names it. */
+function isPlain(field: Described): boolean {
+  return field.description === undefined && (field.items || field).properties === undefined;
+}
+
 function rows(schema: Described, prefix: string): string[] {
-  return Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
+  const fields = Object.entries(schema.properties ?? {}).filter(([, field]) => !isPlain(field));
+  return fields.flatMap(([name, field]) => {
     const path = `${prefix}${name}`;
-    const absent = schema.required?.includes(name) ? "" : ", optional";
-    const own = `| \`${path}\` | ${typeOf(field)}${absent} | ${field.description ?? ""} |`;
-    const nested = field.items ? rows(field.items, `${path}[].`) : rows(field, `${path}.`);
+    const inner = field.items || field;
+    const others = renderPlainFields(inner);
+    const nested = rows(inner, field.items ? `${path}[].` : `${path}.`);
+    const named = others === "" ? undefined : `${nested.length > 0 ? "Also has" : "Has"} ${others}.`;
+    const meaning = [field.description, named].filter(Boolean).join(" ");
+    const own = `| \`${path}\` | ${typeIn(schema, name, field)} | ${meaning} |`;
     return [own, ...nested];
   });
+}
+
+/** Names the fields without a row, by type: `total`, `ready` (integer); `name` (text). */
+function renderPlainFields(schema: Described): string {
+  const fields = Object.entries(schema.properties ?? {}).filter(([, field]) => isPlain(field));
+  const byType = Map.groupBy(fields, ([name, field]) => typeIn(schema, name, field));
+  return Array.from(byType, ([type, same]) => `${same.map(([name]) => `\`${name}\``).join(", ")} (${type})`).join("; ");
+}
+
+function typeIn(schema: Described, name: string, field: Described): string {
+  return schema.required?.includes(name) ? typeOf(field) : `${typeOf(field)}, optional`;
 }
 
 function typeOf({ type, enum: values, format, items, prefixItems, properties }: Described): string {
