@@ -1,5 +1,6 @@
 /** Generates the reference of the command line from the program's own help, as Markdown. Each text stands in it once. */
 import type { Command, Option } from "commander";
+import { configurationSchema } from "../src/cli/configuration.ts";
 import { programOfBramble } from "../test/support/cli/bramble-command.ts";
 import { argumentUsage, capitalize, fullName, listRunnable, optionText } from "./command-help.ts";
 
@@ -73,6 +74,9 @@ function renderSection(
   return [
     `## \`${usageOf(command)}\``,
     `${capitalize(command.description())}.`,
+    ...(command.options.some((option) => isSetting(command, option))
+      ? ["Each key of [the configuration](configuration.md) is an option too, such as `--log-level` for `logLevel`."]
+      : []),
     ...renderTable(
       own.every(({ name }) => name.startsWith("-")) ? "option" : "argument",
       own.map(({ row }) => row),
@@ -114,7 +118,14 @@ function listFleetOptions(command: Command): readonly Option[] {
 }
 
 function listOwnOptions(command: Command): readonly Option[] {
-  return command.options.filter((option) => !option.hidden && !fleetFlags.includes(flagOf(option)));
+  return command.options.filter(
+    (option) => !option.hidden && !fleetFlags.includes(flagOf(option)) && !isSetting(command, option),
+  );
+}
+
+/** Whether `docs/configuration.md` explains the option. */
+function isSetting(command: Command, option: Option): boolean {
+  return shortName(command) === "run" && option.attributeName() in configurationSchema.shape;
 }
 
 function flagOf({ long, short }: Option): string {
