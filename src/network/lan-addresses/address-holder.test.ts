@@ -107,6 +107,7 @@ class TestLan {
         },
         // Every failover must work even if conntrack fails.
         cutOlderFlows: () => Promise.reject(new Error("conntrack has failed")),
+        listenOn: async () => {},
         announce: async () => {},
         whoAnswers: () => this.#whoAnswers(board),
       },

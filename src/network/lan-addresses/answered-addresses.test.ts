@@ -20,6 +20,7 @@ it("ends older flows when a renewal restores a lost address, but not at other re
     },
     release: async () => {},
     cutOlderFlows: async (addresses) => void cut.push(...addresses),
+    listenOn: async () => {},
     announce: async () => {},
     whoAnswers: async () => undefined,
   };

@@ -1,6 +1,7 @@
 import { messageOf } from "../../lib/errors.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
+import { sameJson } from "../../lib/same-json.ts";
 import type { LanAddress } from "./plan.ts";
 import type { LanAnswers } from "./ports.ts";
 
@@ -19,6 +20,8 @@ export class AnsweredAddresses {
   readonly #answered: Set<string>;
   #wanted: readonly AddressOnLink[] = [];
   #renewAtMs = 0;
+  /** The links that listen for the addresses; undefined if they must be checked. */
+  #listening: readonly string[] | undefined;
 
   private constructor(options: AnsweredAddressesOptions, answered: readonly string[]) {
     this.#options = options;
@@ -79,11 +82,16 @@ export class AnsweredAddresses {
       const restored = added.filter((address) => this.#answered.has(address));
       this.#cutOlderFlows([...fresh.map(({ address }) => address), ...restored]);
       this.#renewAtMs = clock.monotonicMs() + renewEveryMs;
+      // A driver that was loaded again has forgotten it.
+      this.#listening = undefined;
     }
     for (const one of fresh) {
       this.#answered.add(one.address);
       this.announce(one);
     }
+    const links = Array.from(new Set(wanted.map(({ link }) => link)));
+    if (!sameJson(links, this.#listening)) await lan.listenOn(links);
+    this.#listening = links;
     return { againMs: this.#answered.size === 0 ? undefined : this.#renewAtMs - clock.monotonicMs() };
   }
 

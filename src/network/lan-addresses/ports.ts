@@ -16,6 +16,8 @@ export interface LanAnswers {
   /** Makes the kernel answer for these addresses for the next two minutes. Returns those that were newly added. */
   hold(addresses: readonly string[]): Promise<readonly string[]>;
   release(addresses: readonly string[]): Promise<void>;
+  /** Makes sure that ARP requests for held addresses reach the kernel on these links, and restores all others. */
+  listenOn(links: readonly string[]): Promise<void>;
   /**
    * Ends the UDP flows to these addresses that no Service forwards. The kernel applies rules only to a flow's first
    * packet, and the rules depend on whether the board holds the address.

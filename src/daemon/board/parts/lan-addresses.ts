@@ -15,10 +15,13 @@ import { type BoardPartContext, definePart } from "../../../platform/board/board
 import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
 import { createLanAnswers } from "../../../platform/host/network/lan-answers.ts";
 import { lanLinks } from "../../../platform/host/network/own-address.ts";
+import { hasPromiscuousRadios } from "../../../platform/host/network/promiscuous-radios.ts";
 import { openAdvertisements } from "../../../platform/lan/advertisement-socket.ts";
 
 /** The interval between checks of the addresses. Each check also notices a changed network interface. */
 const checkEveryMs = 10_000;
+/** By then, the kernel has removed every address that only an earlier process wanted. */
+const leftoverMs = 120_000;
 /** Kubernetes' label for nodes that do not serve load balancers. */
 const excludedLabel = "node.kubernetes.io/exclude-from-external-load-balancers";
 
@@ -41,6 +44,7 @@ class LanAddresses {
   readonly #loop: PartLoop;
   /** The Services that were reported because their fixed address is on none of this board's LANs. */
   readonly #outsideLan = new WeakSet<BoardService>();
+  readonly #cancelTidying: (() => void) | undefined;
   #holder: AddressHolder | undefined;
   #advertisements: Advertisements | undefined;
 
@@ -52,9 +56,12 @@ class LanAddresses {
     );
     context.desired.services.subscribe((change) => this.#servicesChanged(change));
     context.desired.slice.subscribe(() => this.#services.size > 0 && this.#loop.wake());
+    // The last Service with an address may have been deleted while bramble was down.
+    if (hasPromiscuousRadios()) this.#cancelTidying = context.clock.after(leftoverMs, () => this.#loop.wake());
   }
 
   async stop(): Promise<void> {
+    this.#cancelTidying?.();
     await this.#loop.stop();
     await this.#holder?.stop();
     this.#advertisements?.close();
@@ -72,7 +79,7 @@ class LanAddresses {
   }
 
   async #reconcile(): Promise<Outcome> {
-    if (this.#services.size > 0) this.#holder ??= await this.#openAddressHolder();
+    if (this.#services.size > 0 || hasPromiscuousRadios()) this.#holder ??= await this.#openAddressHolder();
     const { node: self, desired } = this.#context;
     const { objects, view } = desired.slice.value;
     const own = view.node(self);

@@ -4,8 +4,9 @@ import { totalmem } from "node:os";
 import { blockDevices, cpu, osInfo, system, usb } from "systeminformation/linux";
 import { toOneLine } from "../../../lib/one-line.ts";
 import type { BoardHardware } from "../../../protocol/board-hardware.ts";
+import { isRadio } from "../network/promiscuous-radios.ts";
 import { isInstalled, searchPath } from "../run-command.ts";
-import { listKernelDirectory, readKernelFile } from "./kernel-text.ts";
+import { listKernelDirectory } from "./kernel-text.ts";
 import { readWifi } from "./read-wifi.ts";
 
 export async function readHardware(): Promise<BoardHardware> {
@@ -41,8 +42,7 @@ export async function readHardware(): Promise<BoardHardware> {
 
 async function listWifi(): Promise<BoardHardware["wifi"]> {
   const joined: BoardHardware["wifi"] = [];
-  for (const name of listKernelDirectory("/sys/class/net")) {
-    if (!/^DEVTYPE=wlan$/m.test(readKernelFile(`/sys/class/net/${name}/uevent`))) continue;
+  for (const name of listKernelDirectory("/sys/class/net").filter(isRadio)) {
     const { network, signalDbm, megahertz } = await readWifi(name);
     if (network !== undefined) joined.push({ interface: name, network, signalDbm, megahertz });
   }

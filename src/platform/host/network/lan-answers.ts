@@ -7,6 +7,7 @@ import { createConnections } from "../../nftables/connections.ts";
 import { CommandError, type RunCommand, runCommand } from "../run-command.ts";
 import { createLinkCommands } from "./link-commands.ts";
 import { parseIpListing } from "./parse-ip-listing.ts";
+import { isRadio, setPromiscuousRadios } from "./promiscuous-radios.ts";
 
 /** The kernel removes an address after this time unless bramble renews it, so a dead process holds none. */
 const lifetimeSeconds = 120;
@@ -26,12 +27,14 @@ const linkSchema = z.object({ address: z.string() });
 const neighbourSchema = z.object({ dst: z.string(), lladdr: z.string() });
 
 /** Throws `UsageError` if `arping` is missing or is not the one from iputils, since the options differ. */
-export async function createLanAnswers(run: RunCommand = runCommand): Promise<LanAnswers> {
+export async function createLanAnswers(run: RunCommand = runCommand, isWireless = isRadio): Promise<LanAnswers> {
   if (!(await run(["arping", "-V"]).catch(ignoreCommandError)).includes("iputils")) {
     throw new UsageError("The program arping is not that of iputils; install it with: apt-get install iputils-arping");
   }
   const links = createLinkCommands(run);
   const connections = createConnections(run);
+  /** At first, an earlier process may have left some. */
+  let mayHaveRadios = true;
   return {
     async held() {
       return ((await links.addressesOf(lanAddressLink)) ?? []).map((text) => text.slice(0, text.indexOf("/")));
@@ -55,6 +58,13 @@ export async function createLanAnswers(run: RunCommand = runCommand): Promise<La
         .filter((address) => held.includes(`${address}/32`))
         .map((address) => `address del ${address}/32 dev ${lanAddressLink}`);
       if (lines.length > 0) await links.batch(lines);
+    },
+
+    async listenOn(wanted) {
+      const radios = wanted.filter(isWireless);
+      mayHaveRadios ||= radios.length > 0;
+      if (mayHaveRadios) await setPromiscuousRadios(run, radios);
+      mayHaveRadios = radios.length > 0;
     },
 
     cutOlderFlows: (addresses) => connections.cut(addresses.map((address) => ({ type: "movedLanAddress", address }))),

@@ -25,6 +25,7 @@ import { createDockerForwardFilter } from "./docker-forward-filter.ts";
 import { createLinkCommands } from "./link-commands.ts";
 import { createPodCutoff } from "./pod-cutoff.ts";
 import { createPodLinks } from "./pod-links.ts";
+import { setPromiscuousRadios } from "./promiscuous-radios.ts";
 
 export interface NetworkOptions extends PartContext {
   /** The board's own Node name. */
@@ -61,6 +62,7 @@ export async function startNetwork(options: NetworkOptions): Promise<BoardNetwor
 
 /** Removes the network of a board on which bramble does not run any more. */
 export async function removeNetwork(options: ToolOptions): Promise<void> {
+  await setPromiscuousRadios(options.run ?? runCommand, []);
   await tearDownBoardNetwork(boardTools(options));
 }
 
