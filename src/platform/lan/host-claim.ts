@@ -35,6 +35,8 @@ export interface ClaimContext {
   readonly fleet: string;
   /** How long this board leaves a question to the boards before it. */
   turnMs(): number;
+  /** Whether a board of the fleet may announce this address, on any LAN. */
+  isOfFleet(address: string): boolean;
   /** Called when the name is won, or found to be taken. */
   onSettled(): void;
 }
@@ -128,7 +130,12 @@ export class HostClaim {
   }
 
   #yieldTo(records: readonly HostRecord[], sender: Peer): void {
-    const by = records.find(({ address }) => address !== undefined)?.address ?? sender.address;
+    // A reflector repeats the records of the fleet's boards on other LANs, but without the fleet's mark.
+    const foreign = records.filter(
+      ({ address }) => address === undefined || address === sender.address || !this.#context.isOfFleet(address),
+    );
+    if (foreign.length === 0) return;
+    const by = foreign.find(({ address }) => address !== undefined)?.address ?? sender.address;
     // The same address is no conflict: a relay or a board's Avahi may repeat it.
     if (by === this.host.address) return;
     const { random, onSettled } = this.#context;

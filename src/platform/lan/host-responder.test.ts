@@ -1,5 +1,5 @@
 /** Boards, clients and other devices on a LAN without sockets, under virtual time. */
-import { type DecodedPacket, decode, encode, type Question } from "dns-packet";
+import { type DecodedPacket, decode, encode, type Packet, type Question } from "dns-packet";
 import { expect, it } from "vitest";
 import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
 import { seededRandom } from "../../lib/random.ts";
@@ -8,6 +8,8 @@ import type { HearPacket, Peer } from "./lan-socket.ts";
 
 const name = "wiki.local";
 const laptop = "192.168.1.50";
+const farBoard = "192.168.2.3";
+const boards = ["192.168.1.1", "192.168.1.2", farBoard];
 const prefix = { base: 0xc0a80100, bits: 24 };
 
 class TestLan {
@@ -28,7 +30,7 @@ class TestLan {
     };
     const { clock } = this;
     const options = { clock, fleet, prefix, random: seededRandom(number), turnMs: () => number * 30, onSettled() {} };
-    const responder = await HostResponder.open(open, options);
+    const responder = await HostResponder.open(open, { ...options, isOfFleet: (other) => boards.includes(other) });
     if (responder === undefined) throw new Error("the test's LAN always opens");
     responder.setHosts([{ name, address }]);
     return responder;
@@ -189,4 +191,17 @@ it("ignores other networks and other names, and survives damaged packets", async
     for (const byte of [0, 0xc0, 0xff]) lan.say(Buffer.from(query).fill(byte, index, index + 1), laptop, 40_000);
   lan.pass(5_000);
   expect(first.states).toEqual([[name, { kind: "held" }]]);
+});
+
+it.each([
+  ["answer", (record: object) => ({ type: "response", answers: [record] })],
+  ["probe", (record: object) => ({ type: "query", questions: [{ name, type: "A" }], authorities: [record] })],
+] as const)("keeps the name when a reflector repeats a far board's %s, but not a far device's", async (_, build) => {
+  const { lan, first } = await startTwoBoards();
+  const reflect = (data: string) => lan.say(encode(build({ ...ofDevice, data }) as Packet), "192.168.1.254");
+  reflect(farBoard);
+  lan.say(ask());
+  expect(lan.pass(500)).toMatchObject([{ from: "192.168.1.1", packet: { answers: [{ ttl: 10 }, {}] } }]);
+  reflect("192.168.2.77");
+  expect(first.states).toEqual([[name, { kind: "taken", by: "192.168.2.77" }]]);
 });

@@ -75,6 +75,8 @@ export class NameAnnouncer {
         pace,
         fleet: hashName(mdnsServiceName({ fleet: board.identity.fleet, caPem: board.credentials.current.caPem })),
         turnMs: () => planTurnMs(node, this.#boards, prefix, isConnected.value),
+        isOfFleet: (other) =>
+          this.#isBoard(other) || this.#view.localSites.some(({ sharedAddress }) => sharedAddress === other),
         onSettled: this.#onSettled,
       }));
     if (responder !== undefined) this.#responders.set(address, responder);
