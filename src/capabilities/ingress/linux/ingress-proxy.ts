@@ -14,6 +14,7 @@ import { lacksAes } from "../../../platform/host/cipher-order.ts";
 import { childrenOf, FreezeDetector } from "../../../platform/host/frozen-process.ts";
 import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
 import { isInstalled } from "../../../platform/host/run-command.ts";
+import { ServerRenewal } from "../../../platform/host/server-renewal.ts";
 import type { WantedProxy } from "../board/ingress-view.ts";
 import { servesIpv6 } from "../board/proxy-config.ts";
 import type { SecretData } from "../board/proxy-plan.ts";
@@ -25,6 +26,7 @@ import { activateFiles, contentDigest, type ProxyContent, writeAndCheckFiles, wr
 import {
   createProxyError,
   endFrozenProxy,
+  findConfigurationError,
   proxyPaths,
   proxyVersion,
   reloadProxy,
@@ -96,6 +98,7 @@ export class IngressProxy {
   #refusedCertificates: ReadonlyMap<string, string> = new Map();
   readonly #loop: PartLoop;
   readonly #silence = new FreezeDetector();
+  readonly #renewal: ServerRenewal;
   #probes = 0;
   #installFailure: { readonly error: unknown; readonly count: number; readonly againMs: number } | undefined;
   #cancelGather: (() => void) | undefined;
@@ -103,6 +106,7 @@ export class IngressProxy {
   private constructor(options: IngressProxyOptions, record: ProxyRecord | undefined) {
     this.#options = options;
     this.#record = record;
+    this.#renewal = new ServerRenewal("haproxy", options);
     this.#loop = new PartLoop(
       {
         name: "ingress",
@@ -156,8 +160,11 @@ export class IngressProxy {
     this.#probes += 1;
     if (this.#probes % probesPerQuery !== 0 && !this.#silence.isSuspect) return undefined;
     const askedMs = clock.monotonicMs();
-    if ((await queryWorkerPid(join(directory, proxyPaths.socket), probeAnswerMs)) !== undefined) this.#silence.end();
-    else if (this.#silence.recordTimeout([proxy.pid, ...childrenOf(proxy.pid)], askedMs, clock.monotonicMs()))
+    const worker = await queryWorkerPid(join(directory, proxyPaths.socket), probeAnswerMs);
+    if (worker !== undefined) {
+      this.#silence.end();
+      if (this.#renewal.check(Number(worker))) this.#loop.wake();
+    } else if (this.#silence.recordTimeout([proxy.pid, ...childrenOf(proxy.pid)], askedMs, clock.monotonicMs()))
       return "haproxy was frozen";
     return undefined;
   }
@@ -167,7 +174,8 @@ export class IngressProxy {
     if (damage !== undefined && this.#record !== undefined) await endFrozenProxy(this.#record, this.#options.clock);
     if (damage !== undefined) this.#silence.end();
     if (this.#record !== undefined && !isRunning(this.#record)) this.#record = undefined;
-    if (this.#record !== undefined && wanted !== undefined && wanted === this.#served) return {};
+    if (this.#record !== undefined && wanted !== undefined && wanted === this.#served)
+      return { faults: await this.#renewProxy() };
     this.#served = undefined;
     const taken = await (wanted === undefined ? this.#removeProxy() : this.#serveIngresses(wanted)).catch(
       (error: unknown) => {
@@ -176,9 +184,22 @@ export class IngressProxy {
       },
     );
     this.#reportState(taken && { reason: taken.reason, message: `${taken.message}: ${taken.remedy}` });
-    if (taken !== undefined) return { faults: [taken], againMs: problemCheckMs };
+    const faults = await this.#renewProxy();
+    if (taken !== undefined) return { faults: [taken, ...faults], againMs: problemCheckMs };
     this.#served = wanted;
-    return {};
+    return { faults };
+  }
+
+  /** A reload executes the installed program, and the old worker finishes its connections. */
+  async #renewProxy(): Promise<readonly Fault[]> {
+    const { directory, clock } = this.#options;
+    const running = this.#record;
+    if (running === undefined) return [];
+    return this.#renewal.renewIfDue(async () => {
+      const refusal = await findConfigurationError(join(directory, proxyPaths.config));
+      if (refusal !== undefined) throw new Error(`the new one refuses the configuration (${refusal})`);
+      await reloadProxy(running, directory, clock);
+    });
   }
 
   async #installHaproxy(): Promise<void> {

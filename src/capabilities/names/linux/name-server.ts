@@ -10,6 +10,7 @@ import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/par
 import { FreezeDetector } from "../../../platform/host/frozen-process.ts";
 import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
 import { listKernelDirectory } from "../../../platform/host/measurements/kernel-text.ts";
+import { ServerRenewal } from "../../../platform/host/server-renewal.ts";
 import { renderServerConfig, type ServerConfig } from "../board/server-config.ts";
 import { askNameServer } from "./ask-name-server.ts";
 import { detectSupportedSettings, startServer } from "./server-process.ts";
@@ -60,6 +61,7 @@ export class NameServer {
   #failures = 0;
   readonly #loop: PartLoop;
   readonly #silence = new FreezeDetector();
+  readonly #renewal: ServerRenewal;
   #probes = 0;
   /** The fewest files that the current server has had open. */
   #filesMin = Number.POSITIVE_INFINITY;
@@ -68,6 +70,7 @@ export class NameServer {
   constructor(servers: readonly RecordedServer[], options: NameServerOptions) {
     this.#servers = servers;
     this.#options = options;
+    this.#renewal = new ServerRenewal("unbound", options);
     this.#loop = new PartLoop(
       {
         name: "names",
@@ -110,6 +113,7 @@ export class NameServer {
     if ((await askNameServer(current, "localhost", "A", probeAnswerMs)) !== undefined) this.#silence.end();
     else if (this.#silence.recordTimeout([current.pid], askedMs, clock.monotonicMs()))
       return "the name server was frozen";
+    if (!this.#silence.isSuspect && this.#renewal.check(current.pid)) this.#loop.wake();
     return undefined;
   }
 
@@ -120,7 +124,8 @@ export class NameServer {
     if (wanted === undefined) return {};
     if (damage === undefined && current?.config === wanted.digest && isRunning(current)) {
       await this.#stopOldServers(current, wanted.primaryPort);
-      return { againMs: this.#servers.length > 1 ? this.#drainEndsAtMs - clock.monotonicMs() : undefined };
+      const faults = await this.#renewal.renewIfDue(() => this.#replaceServer(wanted, signal));
+      return { faults, againMs: this.#servers.length > 1 ? this.#drainEndsAtMs - clock.monotonicMs() : undefined };
     }
     try {
       await this.#replaceServer(wanted, signal);

@@ -30,6 +30,7 @@ import {
 import { proxyPaths } from "../../../../../src/capabilities/ingress/linux/proxy-process.ts";
 import { queryWorkerPid } from "../../../../../src/capabilities/ingress/linux/proxy-socket.ts";
 import { delay } from "../../../../../src/lib/clock.ts";
+import type { Fault } from "../../../../../src/lib/parts/fault.ts";
 import { runCommand } from "../../../../../src/platform/host/run-command.ts";
 import { systemClock } from "../../../../../src/platform/host/system-clock.ts";
 import { partContext } from "../../../lib/part-context.ts";
@@ -90,6 +91,7 @@ export class ProxyUnderTest implements AsyncDisposable {
   readonly directory: string;
   proxy: IngressProxy;
   readonly states: ProxyState[] = [];
+  faults: readonly Fault[] = [];
   /** May give a pod's answer another status, or headers. */
   onRequest: ((service: string, request: IncomingMessage, response: ServerResponse) => void) | undefined;
   /** By their address in the fleet. */
@@ -130,6 +132,12 @@ export class ProxyUnderTest implements AsyncDisposable {
       nameServer: this.names,
       fleetRanges: [`${fleetAddress}/32`],
       ...partContext(systemClock),
+      health: {
+        set: (_, faults) => {
+          this.faults = faults;
+        },
+        recordRepair() {},
+      },
       onState: (state) => this.states.push(state),
     });
   }
@@ -149,17 +157,17 @@ export class ProxyUnderTest implements AsyncDisposable {
       services.set(`default/${name}`, aService({ name, ports: [{ ...port, nodePort: undefined }], endpoints }));
       for (const address of addresses) await this.#startPod(address, name);
     }
-    const worker = await this.#queryWorker();
+    const worker = await this.queryWorker();
     const before = this.states.length;
     const planWithout = (leftOut: ReadonlySet<string>) =>
       alter(this.#onLoopback(planProxy(ingresses, { services, classes, secrets: certificates }, leftOut)));
     const wanted = { ingresses: ingresses.map(ingressKey), planWithout, certificates, forwarded: new Map() };
     this.proxy.setWanted(ingresses.length === 0 ? undefined : wanted);
     while (this.states.length === before) await delay(systemClock, 10);
-    if (worker !== undefined && worker !== (await this.#queryWorker())) await untilNotListening(worker);
+    if (worker !== undefined && worker !== (await this.queryWorker())) await untilNotListening(worker);
   }
 
-  #queryWorker(): Promise<string | undefined> {
+  queryWorker(): Promise<string | undefined> {
     return queryWorkerPid(join(this.directory, proxyPaths.socket));
   }
 
