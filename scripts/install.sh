@@ -13,6 +13,7 @@
 #   --name NAME       BRAMBLE_NAME      this board's name, its host name unless given
 #   --address IP      BRAMBLE_ADDRESS   where other boards reach it, found out unless given
 #   --engine NAME     BRAMBLE_ENGINE    docker, or podman, which takes less memory; a board keeps its engine unless given
+#                     BRAMBLE_OR_DOCKER=1  take docker if this system's podman is too old, instead of stopping
 #   --files DIR       BRAMBLE_FILES     the release's files; those beside this script unless given
 #   --url URL         BRAMBLE_URL       where to download them, https://…
 #   --apt-url URL     BRAMBLE_APT_URL   where apt finds newer versions; that of --url unless given
@@ -249,6 +250,32 @@ if [ "$packages" = 1 ] && have dpkg && have apt-get &&
     note "it could not be finished: the end of what apt said is above"
 fi
 
+lists_updated=0
+update_lists() {
+  [ "$lists_updated" = 1 ] || patiently apt-get update -qq ||
+    stop "the distribution's packages cannot be listed: look at the link and /etc/apt, then run this again"
+  lists_updated=1
+}
+
+# Looks at the Podman that is installed, or else at the one that apt would install.
+check_podman() {
+  local oldest=4.3 version
+  if have podman; then
+    version=$(podman --version | sed -nE 's/^podman version ([0-9.]+).*/\1/p')
+  elif [ "$packages" = 1 ] && have apt-get; then
+    update_lists
+    version=$(LC_ALL=C apt-cache policy podman | sed -nE 's/^ *Candidate: ([0-9]+:)?([0-9][0-9.]*).*/\2/p')
+  else
+    return 0
+  fi
+  if printf '%s\n' "$oldest" "${version:-0}" | sort -VC; then return 0; fi
+  local lack="Bramble needs Podman $oldest or newer, and this system has ${version:-none}"
+  [ "${BRAMBLE_OR_DOCKER:-0}" = 1 ] || stop "$lack: use --engine docker"
+  note "$lack: the board gets Docker, which takes more memory"
+  engine=docker
+}
+if [ "$engine" = podman ] && [ "$chosen_engine" != podman ]; then check_podman; fi
+
 missing=()
 need() { have "$1" || [ -x "/usr/sbin/$1" ] || [ -x "/sbin/$1" ] || missing+=("$2"); }
 if [ "$engine" = podman ]; then
@@ -294,7 +321,7 @@ if [ ${#missing[@]} -gt 0 ]; then
   have arping || missing+=(iputils-arping)
   export DEBIAN_FRONTEND=noninteractive
   if [[ " ${missing[*]} " == *" unbound "* ]]; then keep_unbound_off; fi
-  patiently apt-get update -qq || stop "the distribution's packages cannot be listed: look at the link and /etc/apt, then run this again"
+  update_lists
   if lacks_docker_client; then missing+=(docker-cli); fi
   note "${missing[*]}"
   patiently apt-get install -y -qq --no-install-recommends "${missing[@]}" ||

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { z } from "zod";
+import { engineVersions } from "../../src/doctor/programs.ts";
 
 const script = join(import.meta.dirname, "../../scripts/install.sh");
 const addressSchema = z.object({ port: z.int() });
@@ -112,6 +113,26 @@ describe("install.sh", () => {
     expect(spawnSync("bash", ["-c", lines.join("\n")], { env }).status).toBe(0);
     const written = ["sources.list.d/bramble.sources", "keyrings/bramble-keyring.asc"];
     expect(written.map((name) => existsSync(join(apt, name)))).toEqual([isAdded, isAdded]);
+  });
+
+  it.each([
+    ["4.3.1+ds1-8", "0", "podman"],
+    ["100:5.4.2-1", "1", "podman"],
+    ["3.4.4+ds1-1ubuntu1", "1", "has 3.4.4: the board gets Docker, which takes more memory\ndocker"],
+    ["(none)", "1", "has none: the board gets Docker, which takes more memory\ndocker"],
+    ["3.4.4+ds1-1ubuntu1", "0", "has 3.4.4: use --engine docker"],
+  ])("where apt has Podman %s, and BRAMBLE_OR_DOCKER is %s", (candidate, BRAMBLE_OR_DOCKER, ending) => {
+    const [check = ""] = /^check_podman\(\) \{.*?^\}$/ms.exec(readFileSync(script, "utf8")) ?? [];
+    const lines = [
+      'set -euo pipefail; have() { [ "$1" != podman ]; }; note() { echo "$1"; }; stop() { echo "$1"; exit 1; }',
+      `update_lists() { apt-cache() { printf 'podman:\\n  Installed: (none)\\n  Candidate: ${candidate}\\n'; }; }`,
+      check,
+      'check_podman; echo "$engine"',
+    ];
+    const env = { ...process.env, BRAMBLE_OR_DOCKER, engine: "podman", packages: "1" };
+    const said = spawnSync("bash", ["-c", lines.join("\n")], { env, encoding: "utf8" }).stdout.trim();
+    expect(said.replace("Bramble needs Podman 4.3 or newer, and this system ", "")).toBe(ending);
+    expect(check).toContain(`oldest=${engineVersions.podman.oldest} `);
   });
 
   it("unpacks the release in /var/tmp, because /tmp may be in memory", async () => {

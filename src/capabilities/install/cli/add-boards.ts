@@ -197,7 +197,8 @@ class Addition {
       this.#lines.update(destination, `${what}, ${byteText(bytes)} of ${byteText(totalBytes)}`),
     );
     await sendRelease(link, files, this.#lines);
-    await runInstaller(link, { engine: plan.engine, aptUrl: release.aptUrl }, this.#lines);
+    const settings = { engine: plan.engine, isEngineDefault: flags.engine === undefined, aptUrl: release.aptUrl };
+    await runInstaller(link, settings, this.#lines);
     if (needsReboot(await readFindings(link)) && (await this.#askToReboot(destination))) {
       this.#lines.show(destination, "rebooting, to turn memory limits on");
       await link.reboot();

@@ -28,7 +28,7 @@ export function addBoardsAddCommand(boards: Command, actions: CliActions & Lapto
       ]),
     )
     .addOption(
-      new Option("--engine <name>", "the engine of new boards; by default Podman below 1 GB of memory").choices(
+      new Option("--engine <name>", "the engine of new boards; by default Podman up to 1 GB of memory").choices(
         engineNames,
       ),
     )

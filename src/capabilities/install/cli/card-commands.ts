@@ -39,7 +39,7 @@ export function addCardCommands(program: Command, actions: CliActions & CardActi
     .option("--name <name>", "the board's name in the fleet; by default its host name", nameParser("--name"))
     .option("--label <key=value>", "a label for the board; may be repeated", parseLabelOption)
     .addOption(
-      new Option("--engine <name>", "by default podman on boards under 1 GB, else docker").choices(engineNames),
+      new Option("--engine <name>", "by default podman on boards of up to 1 GB, else docker").choices(engineNames),
     )
     .addOption(new Option("--arch <name>", "the board's architecture").choices(["arm64", "amd64"]).default("arm64"))
     .action(async (path: string, flags: PrepareFlags) => {

@@ -54,7 +54,10 @@ const tooOld = "This system is too old for a prepared card: write Raspberry Pi O
  */
 export const firstRunLine = `if [ -d ${folder} ]; then sh ${folder}/${hookName}; else echo '${tooOld}' >/boot/${errorFileName}; fi ${ownMark}`;
 
-/** Builds the install script, whose steps are all safe to repeat. Without an engine, boards under 1 GB get Podman. */
+const defaultEngineLines = `kibibytes=$(awk '/^MemTotal:/ {print $2}' /proc/meminfo)
+if [ $((kibibytes * 1024)) -lt ${podmanBelowBytes} ]; then export BRAMBLE_ENGINE=podman BRAMBLE_OR_DOCKER=1; fi`;
+
+/** Builds the install script, whose steps are all safe to repeat. Without an engine, boards of up to 1 GB get Podman. */
 export function firstBootScript(settings: InstallerSettings): string {
   return `#!/bin/bash
 ${ownMark}
@@ -81,9 +84,7 @@ logged() { "$@" 2>&1 | tee $output; }
 # The user's own settings come first: the host name, the network and packages.
 if command -v cloud-init >/dev/null; then timeout 30m cloud-init status --wait >/dev/null; fi
 
-# This is only a default: the option --engine takes precedence.
-kibibytes=$(awk '/^MemTotal:/ {print $2}' /proc/meminfo)
-if [ $((kibibytes * 1024)) -lt ${podmanBelowBytes} ]; then export BRAMBLE_ENGINE=podman; fi
+${settings.engine === undefined ? defaultEngineLines : ""}
 
 pause=15
 until logged bash ${folder}/install.sh ${formatInstallerArguments(settings)}; do

@@ -39,6 +39,8 @@ export interface InstallRelease extends AsyncDisposable {
 
 export interface InstallerSettings extends Pick<InstallRelease, "aptUrl"> {
   readonly engine: EngineName | undefined;
+  /** The user has not chosen the engine, so Docker may replace a Podman that is too old. */
+  readonly isEngineDefault?: boolean;
 }
 
 /** Builds the arguments with which `install.sh` installs and fixes a board, without joining a fleet. */

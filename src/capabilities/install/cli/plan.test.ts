@@ -87,8 +87,8 @@ describe("planBoards", () => {
     );
   });
 
-  it("takes Podman below 1 GB, unless the user chose an engine", () => {
-    const small = board("zero", { memoryBytes: 437e6 });
+  it("takes Podman up to 1 GiB, unless the user chose an engine", () => {
+    const small = board("zero", { memoryBytes: 1_004_752 * 1_024 });
     expect(plan([small])).toMatchObject([{ engine: "podman" }]);
     expect(plan([small], { engine: "docker" })).toMatchObject([{ engine: "docker" }]);
   });

@@ -87,7 +87,8 @@ export interface Target {
   readonly engine: EngineName | undefined;
 }
 
-export const podmanBelowBytes = 1e9;
+/** A board of 1 GiB shows up to 1.07 GB. */
+export const podmanBelowBytes = 1.2e9;
 const architectures = new Map<string, InstallPlan["architecture"]>([
   ["x86_64", "amd64"],
   ["aarch64", "arm64"],
