@@ -76,18 +76,20 @@ export function buildProgram(
   const inputFormat = readKustomization ? addKustomizeOption(fileFormat, readKustomization) : fileFormat;
 
   program.on("command:*", ([word = ""]: string[]) => refuseCommand(program, word));
-  program.commandsGroup("This board:");
+  program.commandsGroup("Set up, repair or reset a board, when you are logged in to it:");
   addBoardCommands(program, actions, io, extensions);
   addConfigCommand(program, actions, io);
   addDoctorCommand(program, actions, io);
   addExtensions("afterDoctor");
   addMeshCommands(program, actions, io);
   addLocalCommands(program, actions, io);
-  program.commandsGroup("The fleet:");
+  program.commandsGroup("Let boards join, give them images, and see what they have:");
   addTokenCommands(program, actions, io);
   addExtensions("afterToken");
+  program.commandsGroup("Watch the whole fleet, and keep it up to date:");
   addTelemetryCommands(program, actions, io);
   addExtensions("afterTelemetry");
+  program.commandsGroup("Protect the fleet against loss, and control who gets in:");
   addVoterCommands(program, actions, io);
   addBoardsCommands(program, actions, io, extensions);
   addEncryptionCommands(program, actions, io);
@@ -96,7 +98,7 @@ export function buildProgram(
   addExtensions("afterSnapshot");
   addAccessCommands(program, actions, io);
   addAdministratorCommands(program, actions, io);
-  program.commandsGroup("Applications and other objects, as with kubectl:");
+  program.commandsGroup("Inspect and change applications and their data, mostly as with kubectl:");
   addReadingCommands(program, open, fallBack, async () => kinds);
   addChangingCommands(program, open, inputFormat, { applyStep, applications, beforeDeletion });
   addCreatingCommands(program, open, io, kinds);
@@ -110,7 +112,7 @@ export function buildProgram(
   addPodCommands(program, actions, open, fallBack, kinds);
   addTransferCommands(program, actions, io);
   addExtensions("afterExec");
-  program.commandsGroup("This program:");
+  program.commandsGroup("Sign releases, and get help with this program:");
   addExtensions("beforeCompletion");
   addProgramCommands(program, io);
   addCommonAliases(program);

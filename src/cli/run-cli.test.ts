@@ -145,6 +145,7 @@ describe("bramble", () => {
     expect(lines.length).toBeLessThanOrEqual(2 * 24);
     expect(lines.filter((line) => line.length > 80)).toEqual([]);
     expect(out).toMatch(/^Usage: .*\n.*\n\nEveryday commands:\n {2}status /);
+    expect(out).toMatch(/^Watch the whole fleet.*:\n.*\bhistory\b/m);
     const shown = lines.flatMap(
       (line) => /^ {2}(\S+) {2}/.exec(line)?.[1] ?? /^ {2}(.*)/.exec(line)?.[1]?.split(/, ?/) ?? [],
     );

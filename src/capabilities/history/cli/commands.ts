@@ -7,7 +7,7 @@ import type { HistoryFlags } from "./show-history.ts";
 export const historyCommands: CommandSet = {
   extend: (actions, io) => ({
     commands: {
-      afterDoctor(program) {
+      afterTelemetry(program) {
         namespacedCommand(program.command("history").description("show what has happened, and how long it took"), true)
           .argument("[subject]", "an application, or board/NAME; by default the whole fleet")
           .option("--since <time>", "a duration such as 7d, or a date such as 2027-05-01 or 2027-05-01T20:00", "1d")

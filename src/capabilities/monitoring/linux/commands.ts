@@ -18,11 +18,11 @@ export const monitoringCommands: CommandSet<MonitoringActions> = {
   },
   extend: (actions, io) => ({
     commands: {
-      afterDoctor(program) {
+      afterDoctor: (program) => addReportCommand(program, actions, io),
+      afterToken(program) {
         addHardwareCommand(program, actions, io);
-        addReportCommand(program, actions, io);
+        addUplinkCommand(program, actions, io);
       },
-      afterToken: (program) => addUplinkCommand(program, actions, io),
       afterTelemetry(program) {
         addPublishCommands(findCommand(program, ["telemetry"]), actions, io);
         addAlertCommands(program, actions, io);
