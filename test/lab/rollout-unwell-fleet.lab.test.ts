@@ -109,7 +109,7 @@ it("a good version ends on all other boards, and names those that it has left be
   expect(status).toMatch(new RegExp(`^${broken} .*did not work before`, "m"));
   expect(status).toMatch(new RegExp(`^${pinned} .*pinned`, "m"));
   expect(status).toMatch(new RegExp(`^${busy} .*not now`, "m"));
-  for (const board of away) expect(status).toMatch(new RegExp(`^${board} .*owed`, "m"));
+  for (const board of away) expect(status).toMatch(new RegExp(`^${board} +offline`, "m"));
   expect(status).toContain(`left behind (did not work before: ${broken}; pinned: ${pinned}; busy: ${busy}; offline: `);
 });
 

@@ -382,7 +382,7 @@ describe("a canary", () => {
     fleet.remove("p1");
     await fleet.run(500);
     expect([fleet.status.phase, fleet.status.approval]).toEqual(["Stopped", undefined]);
-    expect(troubleOf(fleet)?.advice).toContain("the stage canary has proved nothing");
+    expect(troubleOf(fleet)?.advice).toContain("the stage canary cannot test the release");
     fleet.steer("resume");
     await fleet.until(() => fleet.status.approval === "rest", 10);
   });

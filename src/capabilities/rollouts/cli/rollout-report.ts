@@ -13,13 +13,13 @@ const causeLengthMax = 500;
 /** A pod that is not ready after this time has a problem, even if nothing has failed. */
 const startMsMax = 120_000;
 
-const owedWords = "it is offline, and is updated when it returns";
+const owedWords = "it is updated when it returns";
 
 /** Formats the boards' progress: a table on the first call (unless all are done), then a line per changed board. */
 export function formatBoardSteps(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {
   const cells = ({ node, step, why = step === "owed" ? owedWords : "" }: NodeStep) => [
     node,
-    step,
+    step === "owed" ? "offline" : step,
     toOneLine(why, causeLengthMax),
   ];
   if (before === undefined)

@@ -44,7 +44,7 @@ it("shows each board's step, and steers the stages", async () => {
     "b1 gone back the container main crashed 3 times, last with exit code 3",
     "b2 done",
     "b3 waiting its stage has not begun",
-    "b4 owed it is offline, and is updated when it returns",
+    "b4 offline it is updated when it returns",
     "Boards run v1 on 3 (1 last known), crashes@b1 on 1",
     "The stage rest waits for `bramble rollout approve`.",
     'Waiting for daemonset "web" rollout to finish: 1 out of 3 new pods have been updated...',

@@ -47,7 +47,7 @@ function formatSites(sites: readonly SiteOverview[], nowMs: number): string {
     describeSiteAlone(site),
     site.boards.map(describeSiteBoard).join(", "),
   ]);
-  return textTable([["SITE", "STATE", "ALERT", "ALONE IT", "BOARDS"], ...rows]);
+  return textTable([["SITE", "STATE", "ALERT", "WHEN CUT OFF", "BOARDS"], ...rows]);
 }
 
 function listApplicationRows(sites: readonly SiteOverview[], workloads: Overview["applications"]): string[][] {

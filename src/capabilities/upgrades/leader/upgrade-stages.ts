@@ -76,7 +76,7 @@ function describeObstacle({ reason, members }: Obstacle): string | undefined {
   if (reason === "watched") return `is being watched: ${formatNames(members)}`;
   if (reason !== "unproved") return undefined;
   return members.length === 0
-    ? "has proved nothing, because its boards have left the fleet: start the upgrade again to choose others, or resume it without this stage"
+    ? "cannot test the release, because its boards have left the fleet: start the upgrade again to choose others, or resume it without this stage"
     : `has no board that tests the release: bring back ${formatNames(members)}, or run ${skipCommand(members)}`;
 }
 

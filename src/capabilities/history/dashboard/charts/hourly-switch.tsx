@@ -35,8 +35,8 @@ export function HourlySwitch({ isOn }: { readonly isOn: boolean }) {
         Save all charts each hour
       </label>
       <p id="hourly-cost" class="quiet">
-        With ten boards, each voter then writes up to 2 MB a day. Otherwise a power cut loses the time since the last
-        problem or restart.
+        Without this, charts are saved only when a problem begins or Bramble stops, so a power cut can leave a gap. With
+        it, each voter writes up to 2 MB a day in a fleet of ten boards.
       </p>
     </div>
   );

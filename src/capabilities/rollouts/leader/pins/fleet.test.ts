@@ -229,7 +229,7 @@ it("does not pass the first stage because its canary is pinned in the middle of 
   await rollout("pin", "--board b3 --revision 1");
   await fleet.small.pass(5_000);
   expect(fleet.reached.get("unready")).toEqual(new Set(["b3"]));
-  await fleet.says("the stage canary has proved nothing, because its boards are pinned (b3)");
+  await fleet.says("the stage canary cannot test the new version, because its boards are pinned (b3)");
   await fleet.setImage("v3");
   await runs("v3 v3 v1 v3");
 });

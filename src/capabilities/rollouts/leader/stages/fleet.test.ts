@@ -186,7 +186,7 @@ describe("the boards of a DaemonSet", () => {
     await start({ stages: [canary, rest] });
     await unplug("b3");
     await fleet.setImage("v2");
-    await fleet.says("has proved nothing, because its boards are away (b3)");
+    await fleet.says("cannot test the new version, because its boards are away (b3)");
     await fleet.small.pass(20_000);
     expect(fleet.reached.has("v2")).toBe(false);
     plug("b3");
@@ -252,7 +252,7 @@ describe("the boards of a DaemonSet", () => {
     await fleet.says(words);
     await unplug("b3");
     await fleet.small.client.delete(nodeResource, { name: "b3" });
-    await fleet.says("the stage canary has proved nothing, because none of its boards");
+    await fleet.says("the stage canary cannot test the new version, because none of its boards");
     expect((await fleet.status())?.approval).toBeUndefined();
   });
 

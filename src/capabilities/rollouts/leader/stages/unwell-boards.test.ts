@@ -178,7 +178,7 @@ describe("a board that did not work before", () => {
     breakBoard("b3");
     await fleet.create(policy);
     await fleet.setImage("v2");
-    await fleet.says("the stage canary has proved nothing, because its boards did not work before");
+    await fleet.says("the stage canary cannot test the new version, because its boards did not work before");
     expect(reached("v2")).toEqual(["b3"]);
     await fleet.setImage("fix");
     await fleet.runs(all("fix"));
@@ -331,7 +331,7 @@ it("tries a version on all boards if all are broken, and says what it waits for"
   for (const name of fleet.small.boards.keys()) breakBoard(name);
   await fleet.small.pass(500);
   await fleet.setImage("v2");
-  await fleet.says("has proved nothing, because its boards did not work before");
+  await fleet.says("cannot test the new version, because its boards did not work before");
   await fleet.runs(all("v2"));
   await fleet.setImage("fix");
   await fleet.is("Complete");
@@ -492,7 +492,9 @@ describe("a version that needs a camera, which b1 lacks,", () => {
   it("is not undone if b1 is the only canary, and goes on once b1 has one", async () => {
     const nodeSelector = { matchLabels: { "kubernetes.io/hostname": "b1" } };
     await startWith([{ name: "canary", nodeSelector, waitSeconds: 2 }, { name: "rest" }], 10);
-    await fleet.says("the stage canary has proved nothing, because its boards did not work before or cannot take");
+    await fleet.says(
+      "the stage canary cannot test the new version, because its boards did not work before or cannot take",
+    );
     await fleet.small.pass(30_000);
     expect([await fleet.images(), await fleet.events("VersionFailed")]).toEqual([all("v1"), []]);
     await giveCamera("b1");

@@ -220,11 +220,11 @@ const waits = {
   pods: { message: "the workload has no pods, so its new version cannot be tested" },
   pins: { message: "all boards are pinned, so the new version waits for `bramble rollout unpin`" },
   canary: (stage: string, boards: readonly string[]) => ({
-    message: `the stage ${stage} has proved nothing, because its boards are pinned (${formatBoardNames(boards)}); unpin one, or label another`,
+    message: `the stage ${stage} cannot test the new version, because its boards are pinned (${formatBoardNames(boards)}); unpin one, or label another`,
     needsAttention: true,
   }),
   vanished: (subject: string, boards: readonly string[]) => ({
-    message: `${subject} has proved nothing, because its boards went offline with this version (${formatBoardNames(boards)}); bring one back, or undo the version, which may be the cause`,
+    message: `${subject} cannot test the new version, because its boards went offline with this version (${formatBoardNames(boards)}); bring one back, or undo the version, which may be the cause`,
     needsAttention: true,
   }),
   approval: (stage: string, approval: string) => ({
@@ -272,7 +272,7 @@ function describeStageWait({ entry, waitMs, lostMs }: WorkloadStage, obstacle: O
         away.length > 0
           ? `its boards are away (${formatBoardNames(away)}); bring one back, or choose others`
           : "none of its boards runs this version; check the boards' labels against the policy and the template";
-      return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
+      return { message: `${subject} cannot test the new version, because ${why}`, needsAttention: true };
     }
   }
 }
@@ -286,7 +286,7 @@ function describeUnableBoards(subject: string, members: readonly Member[], { ter
   if (members.some((member) => !member.passesTurn && !hasFailedAgain(member)))
     return { message: `${subject} waits until the version works on a board that did not work before: ${boards}` };
   const why = `its boards did not work before or cannot take the version (${boards}); repair one, or choose others`;
-  return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
+  return { message: `${subject} cannot test the new version, because ${why}`, needsAttention: true };
 }
 
 function describeMissingStage(members: readonly Member[]): Wait {
