@@ -12,7 +12,7 @@ import { Browser, signIn } from "../test/dashboard/browser.ts";
 import { everyPage, fillPages, type ListedPage, openPage } from "../test/dashboard/every-page.ts";
 import { FixtureFleet, mayDoAll } from "../test/dashboard/fixture-fleet.ts";
 import { shopPath } from "../test/dashboard/pages/backup-pages.ts";
-import { Visitor } from "../test/dashboard/running-demo.ts";
+import { type RunningDemo, Visitor } from "../test/dashboard/running-demo.ts";
 import { readArguments } from "./script-arguments.ts";
 
 const { values } = readArguments(import.meta.filename, 0, {
@@ -23,6 +23,7 @@ const width = 1_100;
 
 await using browser = await Browser.open({ width, height: 720 });
 await photographDemo((await browser.page()).page);
+await photographRollout((await browser.page()).page);
 await photographFixture((await browser.page()).page);
 
 async function photographDemo(page: Page): Promise<void> {
@@ -45,12 +46,7 @@ async function photographDemo(page: Page): Promise<void> {
   await page.getByRole("button", { name: "Plug in" }).click();
   await page.getByRole("button", { name: "Pull the plug" }).waitFor();
 
-  // The manual shows the pages of a real fleet, which have no banner and no plugs.
-  const facts = await (await fetch(new URL("fleet.json", demo.link))).json();
-  await page
-    .context()
-    .route("**/dashboard/fleet.json", (route) => route.fulfill({ json: Object.assign({}, facts, { isDemo: false }) }));
-  await page.reload();
+  await hideDemoParts(page, demo);
   await open(page, "#/deploy/image/nginx%3A1.27");
   await page.getByLabel("Port in the container", { exact: true }).fill("80");
   await save(page, "deploy");
@@ -67,6 +63,30 @@ async function photographDemo(page: Page): Promise<void> {
   await page.setViewportSize({ width, height: 830 });
   await save(page, "dashboard");
   await page.context().unrouteAll();
+}
+
+/** The README's picture: a rollout that has passed two stages, and waits for its approval. */
+async function photographRollout(page: Page): Promise<void> {
+  await using visitor = await Visitor.open();
+  const demo = await visitor.startDemo({ boards: 30 });
+  page.setDefaultTimeout(120_000);
+  await page.goto(demo.link);
+  await page.getByRole("link", { name: "kiosk", exact: true }).first().waitFor();
+  await hideDemoParts(page, demo);
+  await page.evaluate('location.hash = "#/workloads/default/daemonsets/kiosk"');
+  await page.getByRole("button", { name: "Approve" }).waitFor();
+  await open(page, "#/workloads/default/daemonsets/kiosk");
+  await save(page, "rollout");
+  await page.context().unrouteAll();
+}
+
+/** The manual shows the pages of a real fleet, which have no banner and no plugs. */
+async function hideDemoParts(page: Page, { link }: RunningDemo): Promise<void> {
+  const facts = await (await fetch(new URL("fleet.json", link))).json();
+  await page
+    .context()
+    .route("**/dashboard/fleet.json", (route) => route.fulfill({ json: Object.assign({}, facts, { isDemo: false }) }));
+  await page.reload();
 }
 
 async function photographFixture(page: Page): Promise<void> {

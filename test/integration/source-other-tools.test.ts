@@ -32,11 +32,17 @@ const marked = (annotations: object, value = "1") => manifest("v1", "ConfigMap",
 
 it("has every instruction in the manual", () => {
   const page = readFileSync(join(import.meta.dirname, "../../docs/other-tools.md"), "utf8");
-  const rows = foreignInstructions.map(({ tool, key, values, effect, report }) => {
-    const shown = values?.map((value) => `\`${value}\``).join(", ") ?? "any";
-    return `| ${tool} | \`${key}\` | ${shown} | ${instructionEffects[effect]}${report ? `; ${report}` : ""} |`;
+  const byOutcome = Map.groupBy(
+    foreignInstructions,
+    ({ effect, report }) => `${instructionEffects[effect]}${report ? `; ${report}` : ""}`,
+  );
+  const rows = Array.from(byOutcome, ([outcome, instructions]) => {
+    const shown = instructions.map(({ key, values }) =>
+      values === undefined ? `\`${key}\`` : `\`${key}\`: \`${values.join("`, `")}\``,
+    );
+    return `| ${shown.join("; ")} | ${outcome} |`;
   });
-  expect(page.match(/^\| (Flux|Argo CD|Helm|Watchtower) \|.*/gm)).toEqual(rows);
+  expect(page.match(/^\| `.*/gm)).toEqual(rows);
 });
 
 describe("an instruction", () => {

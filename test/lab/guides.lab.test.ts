@@ -14,6 +14,8 @@ const sessions = [
   "keep-data.md",
   "coming-from-k3s.md",
   "run-a-database.md",
+  // It is the last one, because it leaves its application running.
+  "first-fleet.md",
 ];
 
 playSessions("test-guides", sessions);

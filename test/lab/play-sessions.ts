@@ -33,6 +33,7 @@ const longSessions = [
   "endpoints",
   "service-traffic",
   "lost-board",
+  "first-fleet.md",
 ];
 
 const noPodsEnd: Step = {
@@ -56,14 +57,16 @@ export interface Mix extends Pick<LabRequest, "builds" | "systems"> {
  * Declares the tests of `transcripts/<session>.txt`, or of `docs/guides/<session>` where it ends in `.md`, in this order: later ones find what
  * earlier ones left. `lab` is the name of a lab of their own. Besides `kubectl` they find `bramble`, and `lab` for power and
  * cables, `visit` for a browser, and `await TEXT FILE`, which waits for a command in the background; its boards b1, b2 and b3
- * stand for 192.168.1.11, .12 and .13.
+ * stand for 192.168.1.11, .12 and .13, and its name for the fleet `bramble` in topics.
  */
 export function playSessions(lab: string, sessions: readonly string[], { transcriptsOf, ...mix }: Mix = {}): void {
   const home = mkdtempSync(join(tmpdir(), "session-"));
   let env: Record<string, string> = {};
   let registry: DockerRegistry | undefined;
   const inLab = (text: string) =>
-    text.replace(/\b192\.168\.1\.1([1-3])\b/g, (_, number: string) => env[`BOARD_${number}`] ?? "");
+    text
+      .replace(/\b192\.168\.1\.1([1-3])\b/g, (_, number: string) => env[`BOARD_${number}`] ?? "")
+      .replaceAll("bramble/bramble/telemetry/", `bramble/${lab}/telemetry/`);
   let failures = 0;
   const play = async (file: string, step: Step) => {
     try {
@@ -124,8 +127,9 @@ async function openShell(name: string, home: string, mix: Mix): Promise<Record<s
   const systems = mixedSystems(3, "b3=debian-testing");
   const lab = await upLab({ name, boards: 3, voters: 3, bramble: true, runOptions, systems, ...mix, say: () => {} });
   const { record } = lab;
-  // A second image to change to.
-  await Promise.all(record.boards.map((board) => dockerOf(record, board)("tag", "bramble/hello:1", "bramble/hello:2")));
+  // Further images to change to.
+  for (const image of ["bramble/hello:2", "bramble/hello:3"])
+    await Promise.all(record.boards.map((board) => dockerOf(record, board)("tag", "bramble/hello:1", image)));
   const redis = join(home, "redis.tar");
   await writeRedisImage(redis);
   await loadImage(record, redis);

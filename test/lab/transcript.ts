@@ -59,7 +59,8 @@ export function parseTranscript(text: string): Step[] {
 
 /**
  * The steps in a page of Markdown: its blocks of the language `console`, written for people. Their here-documents have no
- * `>`, and they have no `$?`: the kind of command decides whether it waits.
+ * `>`, and they have no `$?`: the kind of command decides whether it waits. Where the text asks the reader to act, as in
+ * pulling a plug, a comment `<!-- $ COMMAND -->` does that in the lab.
  */
 export function parseGuide(markdown: string): Step[] {
   let isInside = false;
@@ -69,7 +70,7 @@ export function parseGuide(markdown: string): Step[] {
       isInside = line === "```console";
       return "";
     }
-    if (!isInside) return "";
+    if (!isInside) return /^<!-- (\$ .*) -->$/.exec(line)?.[1] ?? "";
     if (documentEnd === undefined) {
       documentEnd = /<<(\w+)$/.exec(line)?.[1];
       return line;

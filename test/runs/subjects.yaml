@@ -47,6 +47,7 @@ remote-access:
 rollouts:
   - test/{lab,simulation/rollouts}/rollout*
   - test/integration/pinned-*
+  - test/lab/guides.*
 sites:
   - test/simulation/sites/**
   - test/{lab,simulation/copies}/{site,standby}*

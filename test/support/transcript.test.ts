@@ -40,6 +40,11 @@ it.each([
   expect(parseGuide(["```console", `$ ${command}`, "```"].join("\n"))).toMatchObject([{ eventually, waitsForSuccess }]);
 });
 
+it("a guide's comment does what its reader does by hand", () => {
+  const steps = parseGuide("Pull the plug.\n<!-- $ lab kill b3 -->\n<!-- a remark -->");
+  expect(steps).toMatchObject([{ line: 2, command: "lab kill b3", expected: [] }]);
+});
+
 it("an earlier release's session waits where today's does", () => {
   const steps = withWaitsOf(parseTranscript("$? new\n$ a\n$? a"), parseTranscript("$ a\n$ a\n$ old\n$? older"));
   expect(steps.map(({ eventually }) => eventually)).toEqual([false, true, false, true]);
