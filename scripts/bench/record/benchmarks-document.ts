@@ -103,17 +103,7 @@ ${fleetTables(figuresOf(fleet))}
 
 ## Other benchmarks
 
-\`npm run bench -- NAME\` prints their figures.
-
-| name | measures |
-|---|---|
-| \`api-server\`, \`commit\`, \`scheduler\` | requests, writes and scheduling, beside Kubernetes and etcd |
-| \`boards\`, \`dashboard\`, \`store-memory\`, \`history\` | a voter's memory and its dashboard in a large fleet |
-| \`hostile\`, \`compose-source\` | what costly requests do to other clients |
-| \`pods\` | the start of 30 pods, beside Swarm |
-| \`network\`, \`services\` | traffic of pods, Ingresses, Services and names |
-| \`images\`, \`copies\`, \`readings\` | images on a thin uplink, copies of volumes, and MQTT bridges |
-| \`churn\`, \`pod-churn\` | whether memory grows over hours |
+[Further benchmarks](../scripts/bench/README.md#the-other-benchmarks) print their figures when you run them.
 `;
 }
 
