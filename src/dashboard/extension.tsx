@@ -60,7 +60,7 @@ export interface AddedPage extends MenuFacts {
   readonly View: ComponentType<{ readonly path: readonly string[] }>;
   /** Problems of objects of this kind link to this page. */
   readonly kind?: string;
-  /** Whether each of these objects has its own page, at `#/<name>/<namespace>/<object>`. */
+  /** Whether each of these objects has its own page, at `#/<name>/<namespace>/<object>`; `-` stands for no namespace. */
   readonly hasObjectPages?: boolean;
 }
 

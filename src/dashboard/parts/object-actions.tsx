@@ -28,9 +28,14 @@ export function ObjectActions(props: ObjectActionsProps) {
   );
 }
 
+interface DeleteButtonProps extends Omit<ObjectActionsProps, "place"> {
+  /** Without a namespace for a kind of the whole fleet. */
+  readonly place: Omit<ObjectPlace, "namespace"> & { readonly namespace?: string };
+}
+
 /** The question has the server's warnings from a dry run. The button deletes only the object that it has asked about. */
-export function DeleteButton({ place, consequence, isFinal = false, isInRow = false, onDeleted }: ObjectActionsProps) {
-  const { namespace, resource, name } = place;
+export function DeleteButton({ place, consequence, isFinal = false, isInRow = false, onDeleted }: DeleteButtonProps) {
+  const { resource, name } = place;
   const plan = async (api: KubeApi): Promise<Task> => {
     const path = apiPath(place);
     const object = await readObject(api.send, path);
@@ -49,7 +54,7 @@ export function DeleteButton({ place, consequence, isFinal = false, isInRow = fa
       label="Delete"
       isDestructive
       isInRow={isInRow}
-      action={{ verb: "delete", group: groupOf(resource), resource, namespace, name }}
+      action={{ verb: "delete", group: groupOf(resource), ...place }}
       plan={plan}
     />
   );

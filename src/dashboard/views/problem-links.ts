@@ -25,8 +25,8 @@ export function linkToCause(
   )
     return { to: { view: "added", name: "storage", path: [namespace, name] }, words: `Claim ${name}` };
   const page = pages.find((each) => each.kind !== undefined && each.kind === kind);
-  if (page?.hasObjectPages && namespace !== undefined && name !== undefined)
-    return { to: { view: "added", name: page.name, path: [namespace, name] }, words: `${kind} ${name}` };
+  if (page?.hasObjectPages && name !== undefined)
+    return { to: { view: "added", name: page.name, path: [namespace ?? "-", name] }, words: `${kind} ${name}` };
   if (page !== undefined) return { to: { view: "added", name: page.name }, words: page.words };
   if (kind === "Service" || kind === "Ingress") {
     const view = kind === "Service" ? "services" : "ingresses";

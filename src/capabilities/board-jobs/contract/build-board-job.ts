@@ -1,5 +1,6 @@
 /** Builds the BoardJob that `bramble create boardjob` and the dashboard's form ask for. */
 import type { LabelRequirement } from "../../../api/selectors/label-selector.ts";
+import { toExpression, toLabelSelector } from "../../../api/selectors/to-label-selector.ts";
 import { policyAnnotation } from "../../rollouts/contract/annotations.ts";
 import { hostnameLabel } from "../../rollouts/contract/values/variant.ts";
 
@@ -46,17 +47,10 @@ function placeOnBoards({ boards, selector }: BoardJobInput): { nodeSelector?: ob
   const terms = [named, selector].filter((term) => term.length > 0);
   const [term, ...others] = terms;
   if (term === undefined) return {};
-  if (others.length > 0 || term.some(({ operator }) => operator === "Gt" || operator === "Lt")) {
+  const nodeSelector = toLabelSelector(term);
+  if (others.length > 0 || nodeSelector === undefined) {
     const nodeSelectorTerms = terms.map((each) => ({ matchExpressions: each.map(toExpression) }));
     return { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } } };
   }
-  const matchLabels = Object.fromEntries(
-    term.flatMap(({ key, operator, values }) => (operator === "In" && values.length === 1 ? [[key, values[0]]] : [])),
-  );
-  const isPlain = Object.keys(matchLabels).length === term.length;
-  return { nodeSelector: isPlain ? { matchLabels } : { matchExpressions: term.map(toExpression) } };
-}
-
-function toExpression({ key, operator, values }: LabelRequirement): object {
-  return { key, operator, ...(values.length > 0 && { values }) };
+  return { nodeSelector };
 }

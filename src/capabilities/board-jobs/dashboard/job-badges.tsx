@@ -1,4 +1,5 @@
 /** The badges of a job's phase, a board's state and a run's outcome. */
+import { BoardCounts } from "../../../dashboard/parts/board-counts.tsx";
 import { Badge } from "../../../dashboard/parts/figures.tsx";
 import type { Tone } from "../../../dashboard/state/tone.ts";
 import type { BoardJobPhase, BoardJobStatus, BoardState } from "../contract/board-job-status.ts";
@@ -38,19 +39,6 @@ export function RunBadge({ run }: { readonly run: Run }) {
   return <Badge tone={tones[run.outcome]}>{formatOutcome(run)}</Badge>;
 }
 
-/** The number of boards in each state. */
-export function BoardCounts({ status: { boards = [] } }: { readonly status: BoardJobStatus }) {
-  if (boards.length === 0) return <span class="quiet">none selected</span>;
-  return (
-    <span class="badges">
-      {Array.from(
-        Map.groupBy(boards, ({ state }) => state),
-        ([state, groups]) => (
-          <Badge key={state} tone={tones[state]}>
-            {`${groups.flatMap(({ names }) => names).length} ${state.toLowerCase()}`}
-          </Badge>
-        ),
-      )}
-    </span>
-  );
+export function JobCounts({ status: { boards = [] } }: { readonly status: BoardJobStatus }) {
+  return <BoardCounts groups={boards} look={(state) => ({ words: state.toLowerCase(), tone: tones[state] })} />;
 }

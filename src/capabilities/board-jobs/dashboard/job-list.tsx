@@ -6,7 +6,7 @@ import { hrefOf } from "../../../dashboard/routes.ts";
 import { sortByName } from "../../../dashboard/state/by-name.ts";
 import { seenNamespaces } from "../../../dashboard/store.ts";
 import type { BoardJob } from "../contract/board-job.ts";
-import { BoardCounts, StateBadge } from "./job-badges.tsx";
+import { JobCounts, StateBadge } from "./job-badges.tsx";
 import { jobsRoute, listJobs } from "./job-requests.ts";
 
 const everyMs = 5_000;
@@ -68,7 +68,7 @@ function JobTable({ jobs, node }: { readonly jobs: readonly BoardJob[]; readonly
                 <StateBadge state={job.status.phase} />
               </td>
               <td class="cell-wide" data-label={lastColumn}>
-                {node === undefined ? <BoardCounts status={job.status} /> : <StateBadge state={findState(job, node)} />}
+                {node === undefined ? <JobCounts status={job.status} /> : <StateBadge state={findState(job, node)} />}
               </td>
             </tr>
           );

@@ -13,7 +13,7 @@ import { startSentence } from "../../../dashboard/state/format-values.ts";
 import { toShellWord } from "../../../lib/quote-for-shell.ts";
 import { approvalPatch } from "../../rollouts/contract/patches.ts";
 import type { BoardJob } from "../contract/board-job.ts";
-import { BoardCounts, StateBadge } from "./job-badges.tsx";
+import { JobCounts, StateBadge } from "./job-badges.tsx";
 import { jobsRoute, readJob } from "./job-requests.ts";
 import { ResultTable } from "./result-table.tsx";
 
@@ -65,7 +65,7 @@ function JobFacts({ job: { metadata, spec, status } }: { readonly job: BoardJob 
           : [["Command", <code key="command">{words.map(toShellWord).join(" ")}</code>] as const]),
         ...(nodeSelector === undefined ? [] : [["Selector", labelSelectorText(nodeSelector)] as const]),
         ...(status.stages?.length ? [["Begun stages", status.stages.map(({ name }) => name).join(", ")] as const] : []),
-        ["Boards", <BoardCounts key="boards" status={status} />],
+        ["Boards", <JobCounts key="boards" status={status} />],
       ]}
     />
   );

@@ -7,6 +7,7 @@ import {
   NamespaceField,
   TextField,
 } from "../../../dashboard/parts/form/fields.tsx";
+import { SelectorField } from "../../../dashboard/parts/form/selector-field.tsx";
 import { type Draft, useDraft } from "../../../dashboard/parts/form/use-draft.ts";
 import { Choices } from "../../../dashboard/parts/page.tsx";
 import { hidden, seenNamespaces } from "../../../dashboard/store.ts";
@@ -186,7 +187,7 @@ function BoardFields({ draft: { value, set } }: { readonly draft: Draft<JobForm>
           <BoardPicker {...chosen} value={value.boards} onChange={(boards) => set({ boards })} />
         ))}
       {value.where === "label" && (
-        <TextField
+        <SelectorField
           name="selector"
           label="Label"
           placeholder="role=pump"

@@ -1,4 +1,5 @@
 /** Sorts the boards of a rollout into sections by stage, and within them into groups with the same reason. Pure. */
+import type { TileGroup, TileSection } from "../../../../dashboard/parts/tile-groups.tsx";
 import { compareNames } from "../../../../dashboard/state/by-name.ts";
 import type { PodState, WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
 import { formatAge } from "../../../../dashboard/state/format-values.ts";
@@ -20,19 +21,7 @@ export interface Tile {
   readonly version: MarkedVersion | undefined;
 }
 
-export interface TileGroup {
-  readonly state: string;
-  readonly why: string | undefined;
-  readonly tone: Tone;
-  readonly tiles: readonly Tile[];
-}
-
-export interface TileSection {
-  /** Empty for the boards of a rollout without stages. */
-  readonly heading: string;
-  readonly note?: string;
-  readonly groups: readonly TileGroup[];
-}
+type Section = TileSection<Tile>;
 
 /** The states in the order in which they are shown. */
 const stateTones = {
@@ -73,14 +62,14 @@ export function arrangeBoards(
   pods: readonly PodState[],
   stageNames: readonly string[],
   nowMs: number,
-): readonly TileSection[] {
+): readonly Section[] {
   const versions = markVersions(workload.versions ?? []);
   const podsOn = Map.groupBy(pods, ({ node }) => node);
   // The current version is the last, and counts on a board that has two.
   const findVersion = (node: string) =>
     versions.findLast((each) => podsOn.get(node)?.some(({ version }) => version && isOfVersion(version, each)));
   const boards = workload.boards ?? deriveProgress(podsOn, findVersion);
-  const section = (heading: string, members: readonly BoardProgress[]): TileSection => ({
+  const section = (heading: string, members: readonly BoardProgress[]): Section => ({
     heading,
     groups: groupBoards(members, findVersion, nowMs),
   });
@@ -106,7 +95,7 @@ export function arrangeBoards(
   return [trouble, ...stages, later, pinned].filter((each) => hasBoards(each) || stages.some((own) => own === each));
 }
 
-function hasBoards({ groups }: TileSection): boolean {
+function hasBoards({ groups }: Section): boolean {
   return groups.length > 0;
 }
 
@@ -135,12 +124,18 @@ function groupBoards(
   boards: readonly BoardProgress[],
   findVersion: (node: string) => MarkedVersion | undefined,
   nowMs: number,
-): readonly TileGroup[] {
-  const groups = new Map<string, TileGroup & { readonly tiles: Tile[] }>();
+): readonly TileGroup<Tile>[] {
+  const groups = new Map<string, TileGroup<Tile> & { readonly tiles: Tile[] }>();
   for (const board of boards.toSorted((one, other) => compareNames(one.node, other.node))) {
     const state = findState(board);
     const why = explain(board, state, nowMs);
-    const group = groups.get(`${state} ${why}`) ?? { state, why, tone: stateTones[state], tiles: [] };
+    const group = groups.get(`${state} ${why}`) ?? {
+      state,
+      why,
+      isWhyJoined: state === "pinned",
+      tone: stateTones[state],
+      tiles: [],
+    };
     group.tiles.push({ node: board.node, version: findVersion(board.node) });
     groups.set(`${state} ${why}`, group);
   }
