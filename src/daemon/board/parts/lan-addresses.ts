@@ -8,15 +8,13 @@ import { messageOf } from "../../../lib/errors.ts";
 import { includesAddress } from "../../../lib/ipv4.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { AddressHolder } from "../../../network/lan-addresses/address-holder.ts";
+import type { AddressHolder } from "../../../network/lan-addresses/address-holder.ts";
 import { type LanAddress, type LanLink, planLanAddresses } from "../../../network/lan-addresses/plan.ts";
 import type { Advertisements, Answerer } from "../../../network/lan-addresses/ports.ts";
 import { type BoardPartContext, definePart } from "../../../platform/board/board-part.ts";
 import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
-import { createLanAnswers } from "../../../platform/host/network/lan-answers.ts";
 import { lanLinks } from "../../../platform/host/network/own-address.ts";
 import { hasPromiscuousRadios } from "../../../platform/host/network/promiscuous-radios.ts";
-import { openAdvertisements } from "../../../platform/lan/advertisement-socket.ts";
 
 /** The interval between checks of the addresses. Each check also notices a changed network interface. */
 const checkEveryMs = 10_000;
@@ -93,6 +91,11 @@ class LanAddresses {
   async #openAddressHolder(): Promise<AddressHolder> {
     const { node, reporter, clock, log, health } = this.#context;
     try {
+      const [{ AddressHolder }, { createLanAnswers }, { openAdvertisements }] = await Promise.all([
+        import("../../../network/lan-addresses/address-holder.ts"),
+        import("../../../platform/host/network/lan-answers.ts"),
+        import("../../../platform/lan/advertisement-socket.ts"),
+      ]);
       const lan = await createLanAnswers();
       this.#advertisements ??= await openAdvertisements((from, holds) =>
         this.#holder?.handleAdvertisement(from, holds),
