@@ -191,7 +191,7 @@ class Addition {
   /** Installs the release and reboots if needed. This comes before joining, so that the reboot disturbs no pod. */
   async #install(board: NewBoard): Promise<NewBoard> {
     const { link, destination, facts, plan } = board;
-    const { release } = this.#setting;
+    const { release, flags } = this.#setting;
     this.#lines.show(destination, `checking the release for ${plan.architecture}`);
     const files = await release.filesFor({ ...plan, hasDpkg: facts.hasDpkg }, (what, bytes, totalBytes) =>
       this.#lines.update(destination, `${what}, ${byteText(bytes)} of ${byteText(totalBytes)}`),
