@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { UsageError } from "../../../lib/errors.ts";
 import { LinkError, LoginPromptError } from "../cli/board-shell.ts";
 import { loginFailure } from "./ssh-failure.ts";
@@ -22,4 +22,14 @@ it.each([
   const error = loginFailure("pi@shed", `${stderr}\r\n`);
   expect(error.constructor).toBe(kind);
   expect(error.message).toContain(message);
+});
+
+it.each([
+  ["darwin", "No route to host", true],
+  ["darwin", "Connection refused", false],
+  ["linux", "No route to host", false],
+] as const)("on %s, %j names the permission for the local network: %s", (platform, reason, isNamed) => {
+  using _ = vi.spyOn(process, "platform", "get").mockReturnValue(platform);
+  const { message } = loginFailure("pi@shed", `ssh: connect to host shed port 22: ${reason}\r\n`);
+  expect(message.includes("Privacy & Security > Local Network")).toBe(isNamed);
 });

@@ -1,6 +1,7 @@
 /** Explains why ssh ended, from its standard error. */
 import { UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
+import { localNetworkHint } from "../../../platform/host/local-network-hint.ts";
 import { LinkError, LoginPromptError } from "../cli/board-shell.ts";
 
 /** Builds the error for an ssh process that ended before the login was complete. */
@@ -25,7 +26,7 @@ export function loginFailure(destination: string, stderr: string): UsageError {
   if (/Bad configuration option|bad configuration options|Bad owner or permissions/.test(stderr))
     return new UsageError(`ssh cannot use its settings (${reason}): correct them`);
   return new LinkError(
-    `it cannot be reached (${reason}): check its power, its network and its name, and that SSH is turned on`,
+    `it cannot be reached (${reason}): check its power, its network and its name, and that SSH is turned on${localNetworkHint(reason)}`,
   );
 }
 

@@ -3,10 +3,9 @@
  * system that has ssh. Scripts, files and sudo's password go to its standard input. A random mark ends each answer.
  */
 
-import { type ChildProcessWithoutNullStreams, execFile, spawn } from "node:child_process";
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
-import { promisify } from "node:util";
 import { hasErrorCode, UsageError } from "../../../lib/errors.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { quoteForShell } from "../../../lib/quote-for-shell.ts";
@@ -21,12 +20,13 @@ const stderrMax = 16_384;
 const outputMax = 64 * 1_024 * 1_024;
 /** The status with which ssh reports its own failures. */
 const sshFailureStatus = 255;
+const settingsMsMax = 5_000;
 
 /** Logs in with ssh and becomes root. Throws `UsageError`, `LinkError` or `LoginPromptError`. */
 export async function openSshShell(request: ShellRequest): Promise<BoardShell> {
   const { destination, isInteractive, signal } = request;
   // As scp does, leave out the settings that are meant for a login at a terminal. None of these concerns host keys.
-  const settings = ["RemoteCommand=none", "ClearAllForwardings=yes", ...(await missingTimeouts(destination))];
+  const settings = ["RemoteCommand=none", "ClearAllForwardings=yes", ...(await missingTimeouts(destination, signal))];
   if (!isInteractive) settings.push("BatchMode=yes");
   signal.throwIfAborted();
   const options = settings.flatMap((setting) => ["-o", setting]);
@@ -41,17 +41,32 @@ export async function openSshShell(request: ShellRequest): Promise<BoardShell> {
 }
 
 /** Returns timeout options that the user's ssh configuration lacks. Without them, ssh may wait for hours. */
-async function missingTimeouts(destination: string): Promise<readonly string[]> {
-  const { stdout } = await promisify(execFile)("ssh", ["-G", "--", destination]).catch((cause: unknown) => {
-    if (hasErrorCode(cause, "ENOENT"))
-      throw new UsageError("this machine has no ssh: install OpenSSH's client", { cause });
-    // Ignore the error: the real connection will fail in the same way, and reports it then.
-    return { stdout: "" };
-  });
+async function missingTimeouts(destination: string, signal: AbortSignal): Promise<readonly string[]> {
+  const stdout = await readSshSettings(destination, signal);
   return [
     ...(/^connecttimeout \d/m.test(stdout) ? [] : ["ConnectTimeout=20"]),
     ...(/^serveraliveinterval [1-9]/m.test(stdout) ? [] : ["ServerAliveInterval=15"]),
   ];
+}
+
+/** Returns what `ssh -G` prints in time. It ignores failures: the real connection fails in the same way, and reports it. */
+function readSshSettings(destination: string, signal: AbortSignal): Promise<string> {
+  return new Promise((resolve, reject) => {
+    // Windows' ssh may never end while its input is an open pipe.
+    const ssh = spawn("ssh", ["-G", "--", destination], {
+      stdio: ["ignore", "pipe", "ignore"],
+      signal: AbortSignal.any([signal, AbortSignal.timeout(settingsMsMax)]),
+    });
+    let printed = "";
+    ssh.stdout.setEncoding("utf8").on("data", (text: string) => {
+      printed += text;
+    });
+    ssh.on("close", () => resolve(printed));
+    ssh.on("error", (cause) => {
+      if (!hasErrorCode(cause, "ENOENT")) resolve(printed);
+      else reject(new UsageError("this machine has no ssh: install OpenSSH's client", { cause }));
+    });
+  });
 }
 
 class SshShell implements BoardShell {

@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:https";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, Socket } from "node:net";
 import { buffer } from "node:stream/consumers";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { TestFleet } from "../../../../test/support/platform/mqtt/test-fleet.ts";
 import type { ApiWatchEvent } from "../../../api/exchange.ts";
 import { HttpsTransport } from "./https-transport.ts";
@@ -43,6 +43,15 @@ async function eventsOf(transport: HttpsTransport, controller = new AbortControl
 }
 
 describe("HttpsTransport", () => {
+  it("names the permission for the local network if a Mac has no route to the voter", async () => {
+    const transport = await transportTo((_incoming, response) => response.end());
+    using _platform = vi.spyOn(process, "platform", "get").mockReturnValue("darwin");
+    using _connect = vi.spyOn(Socket.prototype, "connect").mockImplementation(function (this: Socket) {
+      return this.destroy(Object.assign(new Error("connect EHOSTUNREACH"), { code: "EHOSTUNREACH" }));
+    });
+    await expect(transport.request(request)).rejects.toThrow(/does not answer.*Privacy & Security > Local Network/);
+  });
+
   it("tells a voter with another CA from one that does not answer", async () => {
     const transport = await transportTo((_incoming, response) => response.end(), await TestFleet.create());
     await expect(transport.request(request)).rejects.toThrow(/unknown CA.*rekeyed.*bramble access grant/);

@@ -7,6 +7,7 @@ import { ApiError } from "../../../api/api-error.ts";
 import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent } from "../../../api/exchange.ts";
 import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/errors.ts";
 import { readJsonLines } from "../../../protocol/json-lines.ts";
+import { localNetworkHint } from "../local-network-hint.ts";
 import { describeInspection, findProxyWay, ProxyError } from "../network/proxy-tunnel.ts";
 import { isForeignCertificate, serverCertificateError } from "./server-certificate-error.ts";
 import { VoterAgent, type VoterAgentOptions } from "./voter-agent.ts";
@@ -143,7 +144,7 @@ export class HttpsTransport implements ApiTransport {
       const refused = serverCertificateError(this.#server, cause);
       if (refused !== undefined) throw refused;
       throw new FleetUnreachableError(
-        `${this.#server} does not answer (${messageOf(cause)}): check that a voter runs there and is reachable`,
+        `${this.#server} does not answer (${messageOf(cause)}): check that a voter runs there and is reachable${localNetworkHint(messageOf(cause))}`,
         { cause },
       );
     }
