@@ -1,28 +1,35 @@
 #!/usr/bin/env -S node --
 /**
- * The command of npm's package on macOS and Windows. On Linux, the installation replaces it by `scripts/bramble`.
+ * The command of npm's package on macOS and Windows. On Linux, an installation with its own Node replaces it by `scripts/bramble`.
  * It runs on the Node that npm runs on, which may be old. Without the `--` above, which npm copies into its scripts for Windows,
  * Node takes the user's `--env-file` for itself.
  */
-require("./check-node.cjs");
+const { neededMajor, nodePackage } = require("./check-node.cjs");
 const { spawn } = require("node:child_process");
-const { existsSync } = require("node:fs");
+const { accessSync, constants: modes, existsSync } = require("node:fs");
 const { constants } = require("node:os");
 const { join } = require("node:path");
+const { findOwnNodes, quotePath, root, tools } = require("./own-node.cjs");
 
-const root = join(__dirname, "..");
 const program = join(root, "dist", "bramble.cjs");
-const needed = Number.parseInt(require("../package.json").dependencies.node, 10);
 const words = process.argv.slice(2);
 
 if (ignoresEndOfOptions() && words.some((word) => word.startsWith("--env-file"))) {
   console.error(
-    `bramble: Node.js ${process.versions.node} reads the file of --env-file itself, and runs the code that its NODE_OPTIONS name: install Node.js ${needed}, or name the file .env`,
+    `bramble: Node.js ${process.versions.node} reads the file of --env-file itself, and runs the code that its NODE_OPTIONS name: install Node.js ${neededMajor}, or name the file .env`,
   );
   process.exit(1);
 }
 
-if (Number.parseInt(process.versions.node, 10) >= needed) {
+if (!existsSync(program)) {
+  const remedy = existsSync(join(root, "src"))
+    ? `run \`npm run install-command\` in ${root}`
+    : "npm ran no script when it made this package, so repeat `npm install` or `npm pack` with --ignore-scripts=false";
+  console.error(`bramble: the program has not been built: ${remedy}`);
+  process.exit(1);
+}
+
+if (Number.parseInt(process.versions.node, 10) >= neededMajor) {
   process.argv[1] = program;
   require(program);
 } else runWithOwnNode();
@@ -33,12 +40,10 @@ function ignoresEndOfOptions() {
 }
 
 function runWithOwnNode() {
-  const name = process.platform === "win32" ? "node.exe" : "node";
-  // In a global installation it is the first, beside a project's other packages the second.
-  const node = ["node_modules", ".."].map((place) => join(root, place, "node", "bin", name)).find(existsSync);
+  const [node] = findOwnNodes();
   if (node === undefined) {
     console.error(
-      `bramble: Node.js ${process.versions.node} is too old, and the package's own Node is missing: install Node ${needed}, or install the package again and let npm run the scripts of its packages`,
+      `bramble: Node.js ${process.versions.node} is too old, and npm has not installed the package's own Node, perhaps because it blocks install scripts: install Node.js ${neededMajor}, or fetch it for bramble alone:\n\n    ${fetchNodeCommand()}`,
     );
     process.exit(1);
   }
@@ -49,4 +54,15 @@ function runWithOwnNode() {
   process.on("SIGINT", () => {});
   for (const signal of ["SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
   child.on("exit", (status, signal) => process.exit(status === null ? 128 + constants.signals[signal] : status));
+}
+
+/** It names no exact version, because npm may lack the pinned one for this platform. */
+function fetchNodeCommand() {
+  const command = `npm install --prefix ${quotePath(tools)} ${nodePackage}@${neededMajor}`;
+  try {
+    accessSync(root, modes.W_OK);
+    return command;
+  } catch {
+    return `sudo ${command}`;
+  }
 }

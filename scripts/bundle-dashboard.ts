@@ -1,9 +1,10 @@
 /** Makes the dashboard's files: named by their content, compressed once and for all, and listed for who serves them. */
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { basename, extname, join, relative } from "node:path";
+import { basename, extname, join } from "node:path";
 import { brotliCompressSync, gzipSync, constants as zlib } from "node:zlib";
 import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
+import { nameInRepository } from "./bundle.ts";
 import { renderGuides } from "./manual/dashboard-guides.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -85,7 +86,7 @@ export async function dashboardInputs(): Promise<readonly string[]> {
 /** The paths of the modules that the first page does not need, and that `import()` loads later. */
 async function listLaterEntries(): Promise<ReadonlySet<string>> {
   const { metafile } = await build({ ...buildOptions(root), absWorkingDir: root, write: false, minify: false });
-  const first = new Set([relative(root, appEntry)]);
+  const first = new Set([nameInRepository(appEntry)]);
   for (const path of first) {
     const imports = metafile.inputs[path]?.imports ?? [];
     for (const each of imports) if (each.kind === "import-statement") first.add(each.path);

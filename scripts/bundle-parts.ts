@@ -3,10 +3,11 @@
  * for each package (docs/decisions/program-parts.md).
  */
 import { readFileSync } from "node:fs";
-import { basename, dirname, join, relative, resolve } from "node:path";
+import { basename, join, posix, resolve } from "node:path";
 import { build, type Plugin } from "esbuild";
 import type { Part } from "../src/daemon/parts-format.ts";
 import { assert } from "../src/lib/assert.ts";
+import { nameInRepository } from "./bundle.ts";
 import { findImports, type Import, linkPart, toCommonJs, toFunctions } from "./inline-requires.ts";
 import { dockerodeLoader, leanPackages } from "./lean-packages.ts";
 import { generateOpenApiSources, prebuiltOpenApiFile } from "./prebuilt-openapi.ts";
@@ -32,7 +33,7 @@ type LevelPlace = "carried" | "beside";
 
 /** Returns the program's parts, of which the entry point is the first. */
 export async function bundleParts(entryPoint: string, level: LevelPlace): Promise<readonly BundledPart[]> {
-  const sources = await readSources(relative(root, entryPoint));
+  const sources = await readSources(nameInRepository(entryPoint));
   const modules = [...sources, ...(await bundlePackages(usedExports(sources), level))];
   const numbers = new Map(modules.map(({ name }, number) => [name, number]));
   const linked = modules.map(({ name, code, inputs, imports }) => {
@@ -70,7 +71,8 @@ function readSource(name: string): string {
 
 async function toModule(name: string, source: string): Promise<Module> {
   const code = await toCommonJs(source, "ts");
-  const nameOf = (specifier: string) => (specifier.startsWith(".") ? join(dirname(name), specifier) : specifier);
+  const nameOf = (specifier: string) =>
+    specifier.startsWith(".") ? posix.join(posix.dirname(name), specifier) : specifier;
   return { name, code, inputs: [name], imports: listImports(code, nameOf) };
 }
 
@@ -134,7 +136,7 @@ const carriedLevel: Plugin = {
   name: "carried LevelDB",
   setup({ onLoad, onResolve }) {
     const nativePart = "src/platform/level/native-part.ts";
-    onLoad({ filter: /\/classic-level\/binding\.js$/ }, () => ({
+    onLoad({ filter: /[\\/]classic-level[\\/]binding\.js$/ }, () => ({
       contents: `import { nativePart } from "${nativePart}"; module.exports = nativePart;`,
     }));
     // It is a part already, and must not be bundled a second time.

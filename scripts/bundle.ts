@@ -1,12 +1,17 @@
 /** Bundles programs: they load faster and keep less in memory than a tree of modules. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, relative, sep } from "node:path";
 import { type BuildOptions, build, type TransformOptions } from "esbuild";
 import { leanPackages } from "./lean-packages.ts";
 import { buildVersion } from "./releasing/build-version.ts";
 
 const root = join(import.meta.dirname, "..");
+
+/** The name that esbuild and the program's parts have for a file: with `/`, also on Windows. */
+export function nameInRepository(path: string): string {
+  return relative(root, path).replaceAll(sep, "/");
+}
 
 /** `undefined` outside of a checkout. */
 function headCommit(): string {

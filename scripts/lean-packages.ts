@@ -12,7 +12,9 @@ const root = join(import.meta.dirname, "..");
 const unusedPackages =
   /^(@balena\/dockerignore|@grpc\/grpc-js|@grpc\/proto-loader|protobufjs|ssh2|cpu-features|supports-color|tar-fs|thread-stream|worker-timers)$/;
 /** `connect` of mqtt, with its WebSockets and SOCKS proxies: `platform/mqtt` opens its sockets itself. */
-const unusedFiles = /\/node_modules\/mqtt\/build\/lib\/connect\/index\.js$/;
+const unusedFiles = onAnySystem(/\/node_modules\/mqtt\/build\/lib\/connect\/index\.js$/);
+const inPackage = onAnySystem(/\/node_modules\//);
+const inStreamUser = onAnySystem(/\/node_modules\/(mqtt|bl)\/(?!node_modules)/);
 const empty = { contents: "module.exports = {}" };
 
 /** A source file, and the one that takes its place in a bundle. */
@@ -27,24 +29,27 @@ export const leanPackages: Plugin = {
     onResolve({ filter: /\/load-dockerode\.ts$/ }, () => ({ path: join(root, dockerodeLoader.bundled) }));
     // Our own sources get the packages that they import.
     onResolve({ filter: unusedPackages }, ({ path, importer }) =>
-      importer.includes("/node_modules/") ? { path, namespace: "unused" } : undefined,
+      inPackage.test(importer) ? { path, namespace: "unused" } : undefined,
     );
     onLoad({ filter: /./, namespace: "unused" }, () => empty);
     onLoad({ filter: unusedFiles }, () => empty);
     // mqtt makes this table, with `lru-cache`, for every broker that offers aliases of topics. It reads it only on request.
-    onLoad({ filter: /\/node_modules\/mqtt\/build\/lib\/topic-alias-send\.js$/ }, () => ({
+    onLoad({ filter: onAnySystem(/\/node_modules\/mqtt\/build\/lib\/topic-alias-send\.js$/) }, () => ({
       contents: "module.exports = class {}",
     }));
     // Version 4 is a copy of Node's own streams. docker-modem needs version 3, which does not destroy a stream at its end.
     onResolve({ filter: /^readable-stream$/ }, ({ importer }) =>
-      /\/node_modules\/(mqtt|bl)\/(?!node_modules)/.test(importer)
-        ? { path: "node:stream", external: true }
-        : undefined,
+      inStreamUser.test(importer) ? { path: "node:stream", external: true } : undefined,
     );
     // esbuild drops the unused parts of a namespace only in the file that makes it. Zod's has 40 languages.
-    onLoad({ filter: /\/src\/.*\.ts$/ }, ({ path }) => ({
+    onLoad({ filter: onAnySystem(/\/src\/.*\.ts$/) }, ({ path }) => ({
       contents: readFileSync(path, "utf8").replace(/^import \{ z \} from "zod";$/m, 'import * as z from "zod";'),
       loader: "ts",
     }));
   },
 };
+
+/** Lets a pattern for paths match those of Windows too. */
+function onAnySystem({ source }: RegExp): RegExp {
+  return new RegExp(source.replaceAll("\\/", "[\\\\/]"));
+}

@@ -11,12 +11,12 @@ const {
   unlinkSync,
 } = require("node:fs");
 const { join } = require("node:path");
+const { findOwnNodes, root } = require("./own-node.cjs");
 
 const { env } = process;
-const root = join(__dirname, "..");
 const isCheckout = existsSync(join(root, "src"));
 
-if (!isCheckout && process.platform === "linux") useShellCommand();
+if (!isCheckout && process.platform === "linux" && findOwnNodes().length > 0) useShellCommand();
 if (isCheckout && env._PACOTE_NO_PREPARE_ && env.npm_config_global === "true") undoLinkToClone();
 
 /**

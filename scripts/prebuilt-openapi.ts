@@ -1,5 +1,5 @@
 /** Builds the OpenAPI documents of the built-in kinds into the program, each as a part that is loaded on request. */
-import { dirname, join } from "node:path";
+import { posix } from "node:path";
 import type { KeptDocument } from "../src/apiserver/http/kept-document.ts";
 
 export const prebuiltOpenApiFile = "src/daemon/voter/prebuilt-openapi.ts";
@@ -19,7 +19,7 @@ export async function generateOpenApiSources(): Promise<ReadonlyMap<string, stri
     export const prebuiltOpenApi = new Map([${entries.join(",")}]);`;
   const sources = new Map([[prebuiltOpenApiFile, list]]);
   for (const [index, [, { packed }]] of documents.entries()) {
-    const path = join(dirname(prebuiltOpenApiFile), `openapi-${index}.ts`);
+    const path = posix.join(posix.dirname(prebuiltOpenApiFile), `openapi-${index}.ts`);
     sources.set(path, `export const base64 = "${Buffer.from(packed).toString("base64")}";`);
   }
   return sources;

@@ -3,20 +3,13 @@
  * It runs on the Node that npm runs on, on any system, and perhaps without `node_modules`.
  */
 require("./check-node.cjs");
-const { spawnSync } = require("node:child_process");
-const { existsSync, realpathSync, rmSync } = require("node:fs");
-const { join } = require("node:path");
+const { existsSync, realpathSync } = require("node:fs");
+const { buildPackage, buildProgram } = require("./checkout/build-checkout.cjs");
+const { root } = require("./own-node.cjs");
 
 const { env } = process;
-const root = join(__dirname, "..");
-const modules = join(root, "node_modules");
-const pinnedNode = join(modules, "node", "bin", process.platform === "win32" ? "node.exe" : "node");
 
-if (isBuildWanted()) {
-  if (!hasBuildTools()) installBuildTools();
-  run(pinnedNode, ["scripts/build.ts"], "the program could not be built");
-  if (isPacking()) run(pinnedNode, ["scripts/build-boards.ts"], "the boards' programs could not be built");
-}
+if (isBuildWanted()) void (isPacking() ? buildPackage() : buildProgram());
 
 function isBuildWanted() {
   // scripts/setup builds by itself, if its purpose needs the program.
@@ -31,30 +24,4 @@ function isBuildWanted() {
 function isPacking() {
   const packed = env.npm_package_resolved || "";
   return existsSync(packed) && realpathSync(packed) === root;
-}
-
-/** npm writes its hidden lock file last. */
-function hasBuildTools() {
-  return [join(modules, ".package-lock.json"), join(modules, "esbuild"), pinnedNode].every(existsSync);
-}
-
-function installBuildTools() {
-  // npm takes a package that it has half unpacked for a whole one.
-  rmSync(modules, { recursive: true, force: true });
-  // The options of the npm that runs this are in the environment.
-  const local = ["--global=false", "--location=project", "--dry-run=false", "--include=dev", "--include=optional"];
-  const quiet = ["--no-save", "--no-fund", "--no-audit", "--loglevel=error"];
-  run(process.execPath, [env.npm_execpath, "install", ...local, ...quiet], "the build's tools could not be installed");
-}
-
-/** Prints only on standard error: `npm pack` prints the package's name on standard output. */
-function run(program, args, failure) {
-  const { status } = spawnSync(program, args, {
-    cwd: root,
-    env: { ...env, BRAMBLE_SKIP_BUILD: "1" },
-    stdio: ["ignore", 2, 2],
-  });
-  if (status === 0) return;
-  console.error(`bramble: ${failure}: see above, then run this again`);
-  process.exit(1);
 }

@@ -3,6 +3,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { Command, Option } from "commander";
+import packageJson from "../package.json" with { type: "json" };
 import { readSecretKey } from "../src/capabilities/upgrades/linux/key-files.ts";
 import { writeReleaseLists } from "../src/capabilities/upgrades/linux/list-release.ts";
 import { messageOf } from "../src/lib/errors.ts";
@@ -13,6 +14,7 @@ import { formatBillOfMaterials } from "./releasing/bill-of-materials.ts";
 import { type BoardProgram, buildBoardProgram, copyInstaller, packBoardProgram } from "./releasing/board-files.ts";
 import { formatNotices } from "./releasing/components.ts";
 import type { Compression } from "./releasing/debian-archive.ts";
+import { findMissingNodePackages } from "./releasing/missing-node-packages.ts";
 import { makeNpmPackage } from "./releasing/npm-package.ts";
 import { packageMin } from "./releasing/package-min.ts";
 import { runTool } from "./releasing/run-tool.ts";
@@ -63,6 +65,10 @@ await new Command("release")
           ? "not signed: fleets need --key, or 'bramble release sign'"
           : `signed with the key ${key.publicKey.id}`;
       console.log(`release ${bundledVersion}, ${signed}`);
+      // A build for one architecture is a trial, which may have no network.
+      if (arch === undefined)
+        for (const warning of await findMissingNodePackages(packageJson.optionalDependencies.node))
+          console.error(`warning: ${warning}`);
     } finally {
       rmSync(scratch, { recursive: true, force: true });
     }

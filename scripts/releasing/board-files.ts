@@ -23,9 +23,11 @@ export async function buildBoardProgram(
   architecture: Architecture,
   scratch: string,
   out: string,
+  dashboard?: string,
 ): Promise<BoardProgram> {
   const executable = join(out, `bramble-linux-${architecture.name}`);
-  return { architecture, executable, components: await makeSingleExecutable(architecture, scratch, executable) };
+  const components = await makeSingleExecutable(architecture, scratch, executable, dashboard);
+  return { architecture, executable, components };
 }
 
 /** Writes the program's Debian package into `out`, and returns its path. */

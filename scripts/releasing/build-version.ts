@@ -1,7 +1,7 @@
 /** The version of a build, from `package.json` and the state of the checkout (docs/releasing.md). */
 import { spawnSync } from "node:child_process";
 import { globSync, lstatSync, readFileSync, realpathSync } from "node:fs";
-import { join } from "node:path";
+import { join, normalize } from "node:path";
 import { isVersion } from "../../src/api/release-version.ts";
 
 /** What goes into a build. */
@@ -27,7 +27,7 @@ export function buildVersion(root: string, env: NodeJS.ProcessEnv = process.env)
   const modifiedMs = (path: string) => lstatSync(join(root, path), { throwIfNoEntry: false })?.mtimeMs ?? Date.now();
 
   // Sources may have been unpacked inside of another repository.
-  const isCheckout = git("rev-parse", "--show-toplevel") === realpathSync(root);
+  const isCheckout = normalize(git("rev-parse", "--show-toplevel") ?? "") === realpathSync(root);
   const [seconds, ...parents] = (isCheckout && git("log", "-1", "--format=%ct %P")?.split(" ")) || [];
   if (seconds === undefined) {
     // `git archive` gives every file the time of its commit.

@@ -19,7 +19,7 @@ export async function nodeRuntime(
   { nodePackage, nodeIntegrity }: Architecture,
   tools = join(import.meta.dirname, "../../.tools"),
 ): Promise<NodeRuntime> {
-  const version = packageJson.dependencies.node;
+  const version = packageJson.optionalDependencies.node;
   const integrity = nodeIntegrity[version];
   if (integrity === undefined) {
     throw new Error(

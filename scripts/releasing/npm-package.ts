@@ -18,7 +18,6 @@ const manifest = {
   engines: packageJson.engines,
   bin: packageJson.bin,
   scripts: { postinstall: packageJson.scripts.postinstall },
-  dependencies: packageJson.dependencies,
   optionalDependencies: packageJson.optionalDependencies,
   allowScripts: packageJson.allowScripts,
 };

@@ -36,6 +36,7 @@ export async function makeSingleExecutable(
   architecture: Architecture,
   scratch: string,
   outfile: string,
+  dashboard = join(root, "dist/dashboard"),
 ): Promise<readonly Component[]> {
   const { levelPrebuild, name } = architecture;
   const runtime = await nodeRuntime(architecture);
@@ -62,7 +63,7 @@ export async function makeSingleExecutable(
   const assets = {
     "bramble.parts": hasCode ? compiled : parts,
     "classic-level.node": join(root, "node_modules/classic-level/prebuilds", levelPrebuild),
-    ...dashboardAssets(),
+    ...dashboardAssets(dashboard),
   };
   writeFileSync(
     path("sea.json"),
@@ -104,8 +105,7 @@ async function canRun(node: readonly string[]): Promise<boolean> {
 }
 
 /** By their names in the executable, `dashboard/index.html`; none where the dashboard was not built. */
-function dashboardAssets(): Record<string, string> {
-  const directory = join(root, "dist/dashboard");
+function dashboardAssets(directory: string): Record<string, string> {
   if (!existsSync(directory)) return {};
   const files = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const paths = files.map(({ parentPath, name }) => join(parentPath, name)).sort();

@@ -14,10 +14,8 @@ const { packages } = lockSchema.parse(JSON.parse(lockText));
 it("only Node and LevelDB's native part are installed, and every library that ships is locked", {
   timeout: 300_000,
 }, async () => {
-  expect(Object.keys({ ...packageJson.dependencies, ...packageJson.optionalDependencies })).toEqual([
-    "node",
-    "classic-level",
-  ]);
+  expect(packageJson).not.toHaveProperty("dependencies");
+  expect(Object.keys(packageJson.optionalDependencies)).toEqual(["classic-level", "node"]);
   expect((await findShippedPackages()).filter((directory) => packages[directory] === undefined)).toEqual([]);
 });
 

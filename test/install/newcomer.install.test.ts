@@ -1,8 +1,17 @@
-/** An ordinary user, whose laptop has only Node.js, git and ssh, goes from the repository's URL to an upgraded fleet. */
-import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+/** An ordinary user, whose laptop has only Node.js, git and ssh, goes from the repository to the demo and to a fleet. */
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import packageJson from "../../package.json" with { type: "json" };
 import { architectures, runnerOf } from "../../scripts/releasing/architectures.ts";
 import { runTool } from "../../scripts/releasing/run-tool.ts";
@@ -13,9 +22,15 @@ import { makeBoardArchive, makeLaptopArchive } from "./fresh-debian.ts";
 const repository = join(import.meta.dirname, "../..");
 const first = `${packageJson.version}.1`;
 const second = `${packageJson.version}.2`;
-const profile = "export PATH=$HOME/.local/bin:$PATH";
+const gitUrl = "git+file:///srv/bramble.git";
+const packedFile = `./bramble-${packageJson.version}.tgz`;
+/** With Debian's Node 18 and npm 10. */
+const olderTools = "export PATH=$HOME/.local/bin:$PATH";
+/** With Node 22 and npm 12, which blocks git URLs and install scripts. */
+const newerTools = "export PATH=$HOME/.local/bin:/opt/node/bin:/opt/newer:$PATH";
 const linuxTools = ["apt", "apt-get", "dpkg-deb", "tar", "gzip", "xz", "ar", "strip", "cc", "gcc", "make"];
 
+let profile = olderTools;
 let scratch = "";
 const systems: DebianRoot[] = [];
 let laptop: DebianRoot;
@@ -55,11 +70,20 @@ async function bootSystem(kind: string, make: (path: string) => Promise<void>, i
   return system;
 }
 
-/** Gives the laptop the npm that comes with Node.js 18. It finds and trusts this machine's registry as this machine does. */
+async function unpack(name: string, folder: string): Promise<void> {
+  const archive = (await runTool(["npm", "pack", "--silent", name], { cwd: scratch })).trim();
+  mkdirSync(inLaptop(folder));
+  await runTool(["tar", "-xzf", join(scratch, archive), "-C", inLaptop(folder), "--strip-components=1"]);
+}
+
+/** Gives the laptop both sets of tools. They find and trust this machine's registry as this machine does. */
 async function installNpm(): Promise<void> {
-  const archive = (await runTool(["npm", "pack", "--silent", "npm@10.8.2"], { cwd: scratch })).trim();
-  await runTool(["tar", "-xzf", join(scratch, archive), "-C", inLaptop("opt")]);
-  await laptop.run("ln", "-s", "/opt/package/bin/npm-cli.js", "/usr/local/bin/npm");
+  await unpack("npm@10.8.2", "opt/npm-10");
+  await unpack("npm@12.2.3", "opt/npm-12");
+  await unpack(`node-linux-${process.arch}@22.24.0`, "opt/node");
+  mkdirSync(inLaptop("opt/newer"));
+  await laptop.run("ln", "-s", "/opt/npm-10/bin/npm-cli.js", "/usr/local/bin/npm");
+  await laptop.run("ln", "-s", "/opt/npm-12/bin/npm-cli.js", "/opt/newer/npm");
   const certificates = "/etc/ssl/certs/ca-certificates.crt";
   for (const path of ["/etc/hosts", "/etc/resolv.conf", certificates])
     writeFileSync(inLaptop(path), readFileSync(path));
@@ -78,11 +102,18 @@ async function bootBoard(index: number): Promise<string> {
   return `pi@${board.address}`;
 }
 
+async function expectRollout(boardCount: number): Promise<void> {
+  await bramble("image load /srv/hello.tar");
+  await bramble("apply -f /srv/hello.yaml");
+  await bramble("rollout status daemonset/hello --timeout 300s");
+  expect((await bramble("get pods")).match(/1\/1 +Running/g)).toHaveLength(boardCount);
+}
+
 describe("a laptop with only Node.js, git and ssh", { timeout: 1_800_000 }, () => {
   it("installs the package from a git URL, and packs a later one in a fresh clone", async () => {
     const clone = "git clone --quiet /srv/bramble.git && cd bramble";
     await Promise.all([
-      typeOnline(`BRAMBLE_BUILD_VERSION=${first} npm install --global git+file:///srv/bramble.git`),
+      typeOnline(`BRAMBLE_BUILD_VERSION=${first} npm install --global ${gitUrl}`),
       typeOnline(`${clone} && BRAMBLE_BUILD_VERSION=${second} npm pack --pack-destination .. && rm -rf ~/bramble`),
     ]);
     expect(await type("bramble version")).toBe(`bramble ${first}\n`);
@@ -117,21 +148,72 @@ describe("a laptop with only Node.js, git and ssh", { timeout: 1_800_000 }, () =
     expect((await bramble("get boards")).match(/ Ready /g)).toHaveLength(2);
   });
 
-  it("deploys an application", async () => {
-    await bramble("image load /srv/hello.tar");
-    await bramble("apply -f /srv/hello.yaml");
-    await bramble("rollout status daemonset/hello --timeout 300s");
-    expect((await bramble("get pods")).match(/1\/1 +Running/g)).toHaveLength(2);
-  });
+  it("deploys an application", () => expectRollout(2));
 
   it("installs the packed file, and upgrades the fleet to it while the pods run on", async () => {
     const containers = async () => (await bramble("get pods --output json")).match(/"containerID": ".+"/g);
     const before = await containers();
     expect(before).toHaveLength(2);
-    await typeOnline(`npm install --global ./bramble-${packageJson.version}.tgz`);
+    await typeOnline(`npm install --global ${packedFile}`);
     console.log(await bramble("upgrade"));
     for (const board of systems.filter((system) => system !== laptop))
       expect(await board.run("bramble", "version")).toBe(`bramble ${second}\n`);
     expect(await containers()).toEqual(before);
+  });
+});
+
+describe("the other ways to the command", { timeout: 1_800_000 }, () => {
+  const freshClone = "git clone --quiet /srv/bramble.git && cd bramble";
+  let boardIndex = 2;
+
+  beforeEach(async () => {
+    for (const board of systems.splice(1)) await board.stop();
+    await type("rm -rf ~/.local ~/.kube ~/bramble");
+    profile = newerTools;
+  });
+
+  async function expectToMakeFleet(): Promise<void> {
+    boardIndex += 1;
+    await type(`bramble boards add --yes ${await bootBoard(boardIndex)} </dev/null`);
+    await expectRollout(1);
+  }
+
+  it("with npm 12, the README's demo command ends in a dashboard, and its advice works as typed", async () => {
+    const readme = readFileSync(join(repository, "README.md"), "utf8");
+    const [command] = /^npm run demo\b[^#\n]*/m.exec(readme) ?? [];
+    expect(command).toBeDefined();
+    const fetchPage = "fetch(process.argv[1]).then((reply) => reply.text()).then(console.log)";
+    const visit = `${freshClone} && rm -f ~/log; setsid ${command} >~/log 2>&1 & demo=$!
+      until grep -qs Ctrl-C ~/log || ! kill -0 $demo; do sleep 1; done
+      cat ~/log; node -e '${fetchPage}' "$(grep ^http ~/log)"; cd; sh -c "$(grep '^    ' ~/log)"; kill -TERM -$demo; wait`;
+    const printed = await typeOnline(visit);
+    expect(printed).toMatch(/<script .*app-\w+\.js/);
+    expect(printed).toMatch(/^sensor +daemonset/m);
+  });
+
+  it("with npm 12, the command of a clone builds the boards' programs once, and makes a fleet", async () => {
+    await typeOnline(`${freshClone} && npm run install-command`);
+    await type("rm -rf card && mkdir card && cd card && touch config.txt meta-data && echo '#cloud-config' >user-data");
+    const prepare = "bramble card prepare card --found shed 2>&1";
+    expect(await typeOnline(prepare)).toMatch(/for boards\..*4 of 4.*is prepared/s);
+    await type("rm -rf ~/.kube");
+    await expectToMakeFleet();
+  });
+
+  it("with npm 12, the command from a git URL makes a fleet", async () => {
+    await typeOnline(`npm install --global --allow-git=all --allow-scripts=node ${gitUrl}`);
+    await expectToMakeFleet();
+  });
+
+  it("with npm 12, the command from a packed file says how to get its Node, and then makes a fleet", async () => {
+    await typeOnline(`npm install --global ${packedFile}`);
+    await typeOnline(`sh -c "$(bramble version 2>&1 | grep '^    npm install')"`);
+    await expectToMakeFleet();
+  });
+
+  it("with npm 10, the command from a packed file makes a fleet", async () => {
+    profile = olderTools;
+    await typeOnline(`npm install --global ${packedFile}`);
+    await expectToMakeFleet();
   });
 });

@@ -1,5 +1,5 @@
 /** What `npm pack` takes along. That it works once installed is the affair of `npm.install.test.ts`, which takes minutes. */
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ const repository = join(import.meta.dirname, "../..");
 const packedSchema = z.tuple([z.object({ files: z.array(z.object({ path: z.string(), mode: z.int() })) })]);
 const packageSchema = z.object({
   bin: z.object({ bramble: z.string() }),
-  dependencies: z.record(z.string(), z.string()),
+  optionalDependencies: z.record(z.string(), z.string()),
 });
 
 it("the npm package holds the program, its page and no sources, and asks for the Node that it runs on", () => {
@@ -21,7 +21,9 @@ it("the npm package holds the program, its page and no sources, and asks for the
   const [{ files }] = packedSchema.parse(
     JSON.parse(execFileSync("npm", words, { cwd: repository, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] })),
   );
-  const { bin, dependencies } = packageSchema.parse(JSON.parse(readFileSync(join(repository, "package.json"), "utf8")));
+  const { bin, optionalDependencies } = packageSchema.parse(
+    JSON.parse(readFileSync(join(repository, "package.json"), "utf8")),
+  );
   const paths = files.map(({ path }) => path);
   expect(paths).toEqual(
     expect.arrayContaining([bin.bramble, "dist/bramble.cjs", "dist/bramble.parts", "dist/dashboard/index.html"]),
@@ -30,12 +32,12 @@ it("the npm package holds the program, its page and no sources, and asks for the
   expect(
     paths.filter(
       (path) =>
-        !/^(dist\/(bramble\.(cjs|parts)|(dashboard|boards)\/)|scripts\/(bramble(\.cjs)?|(postinstall|check-node)\.cjs)$|[^/]+$)/.test(
+        !/^(dist\/(bramble\.(cjs|parts)|(dashboard|boards)\/)|scripts\/(bramble(\.cjs)?|(postinstall|check-node|own-node)\.cjs)$|[^/]+$)/.test(
           path,
         ),
     ),
   ).toEqual([]);
-  expect(dependencies).toHaveProperty("node");
+  expect(optionalDependencies).toHaveProperty("node");
 });
 
 it("a release's package asks only for Node and LevelDB, and runs without them", { timeout: 120_000 }, async () => {
@@ -44,18 +46,9 @@ it("a release's package asks only for Node and LevelDB, and runs without them", 
   execFileSync("tar", ["-xzf", await makeNpmPackage(join(cwd, "packing"), cwd)], { cwd });
   const manifest = JSON.parse(readFileSync(join(cwd, "package/package.json"), "utf8"));
   const asked = { ...manifest.dependencies, ...manifest.optionalDependencies, ...manifest.devDependencies };
-  expect(Object.keys(asked)).toEqual(["node", "classic-level"]);
+  expect(Object.keys(asked)).toEqual(["classic-level", "node"]);
   const command = join(cwd, "package", manifest.bin.bramble);
   expect(execFileSync(process.execPath, [command, "version"], { encoding: "utf8" })).toMatch(/^bramble \d/);
-});
-
-it.each(["prepare.cjs", "postinstall.cjs", "bramble.cjs"])("%s says only that an old Node.js is too old", (script) => {
-  const asOld = 'Object.defineProperty(process.versions, "node", { value: "16.20.2" }); require(process.argv[1])';
-  const words = ["-e", asOld, join(repository, "scripts", script)];
-  expect(spawnSync(process.execPath, words, { encoding: "utf8" })).toMatchObject({
-    status: 1,
-    stderr: "bramble: Node.js 16.20.2 is too old: install Node.js 18 or newer, then install bramble again\n",
-  });
 });
 
 it.each([

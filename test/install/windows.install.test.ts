@@ -11,7 +11,7 @@ import { type Outcome, packBramble, playLaptopStory } from "../lab/laptop-story.
 import { removeLab } from "../lab/remove-lab.ts";
 
 const name = "test-windows";
-const nodeVersion = packageJson.dependencies.node;
+const nodeVersion = packageJson.optionalDependencies.node;
 const npmVersion = "11.19.1";
 let root = "";
 let lab: Lab;

@@ -10,6 +10,7 @@ import type { ApiClient } from "../../../client/api-client.ts";
 import { createSender } from "../../../client/reply.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { silentLogger } from "../../../lib/logger.ts";
+import { toShellWord } from "../../../lib/quote-for-shell.ts";
 import { pinoLogger } from "../../../platform/host/pino-logger.ts";
 import { planBoards, voterCount } from "../contract/plan-boards.ts";
 import { sampleApplications } from "../contract/sample-applications.ts";
@@ -87,15 +88,28 @@ async function isReady({ client }: DemoVoter, count: number): Promise<boolean> {
 }
 
 function formatWelcome(count: number, link: string, kubeconfigPath: string): string {
+  // `npm run demo` sets this, because its user may not have installed the command.
+  const commandFolder = process.env["BRAMBLE_COMMAND_FOLDER"];
+  const lines = [
+    ...(commandFolder ? [pathLine(commandFolder)] : []),
+    kubeconfigLine(kubeconfigPath),
+    `bramble ${count > voterCount ? "boards list" : "get apps"}`,
+  ];
+  const next = commandFolder ? " For real boards, install bramble with: npm run install-command" : "";
   return `The demo runs: ${count} boards, whose containers are simulated. This link signs you in:
 
 ${link}
 
 To point bramble and kubectl at it, type in another terminal:
 
-    ${kubeconfigLine(kubeconfigPath)}
-    bramble ${count > voterCount ? "boards list" : "get apps"}
+    ${lines.join("\n    ")}
 
-Ctrl-C ends the demo, and removes all of it.
+Ctrl-C ends the demo, and removes all of it.${next}
 `;
+}
+
+/** The command that makes a shell search this folder first. */
+function pathLine(folder: string): string {
+  if (process.platform === "win32") return `$env:PATH = '${folder.replaceAll("'", "''")};' + $env:PATH`;
+  return `export PATH=${toShellWord(folder)}:"$PATH"`;
 }

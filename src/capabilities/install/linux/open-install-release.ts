@@ -32,7 +32,7 @@ export async function openInstallRelease(
   { release, sums }: ReleaseFlags,
   signal: AbortSignal,
 ): Promise<InstallRelease> {
-  const source = await (release === undefined ? openPackagedRelease("--release") : findReleaseSource(release));
+  const source = await (release === undefined ? openPackagedRelease("--release", signal) : findReleaseSource(release));
   if (/^http:\/\//i.test(release ?? "") && sums === undefined)
     throw new UsageError(
       `${source.displayLocation("")} is not https, so anyone on the network could change what is installed: use https, or give --sums`,

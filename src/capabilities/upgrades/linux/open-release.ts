@@ -30,7 +30,7 @@ export async function openRelease(
   text: string | undefined,
   signal: AbortSignal,
 ): Promise<OpenedRelease> {
-  const source = await (text === undefined ? openPackagedRelease("--to") : findReleaseSource(text));
+  const source = await (text === undefined ? openPackagedRelease("--to", signal) : findReleaseSource(text));
   const found = await readSignedRelease(source, signal);
   const signed = text === undefined ? await signAsOwner(found.list, source) : found;
   const scratch = await makeScratch("bramble-release-");
