@@ -16,6 +16,7 @@ import { copies } from "./copies.ts";
 import { dashboard } from "./dashboard.ts";
 import { failover } from "./failover.ts";
 import type { Figures } from "./figures.ts";
+import { firstDemo } from "./first-demo.ts";
 import { earlierRelease, fleet } from "./fleet/fleet.ts";
 import { gradual } from "./gradual.ts";
 import { history } from "./history.ts";
@@ -43,6 +44,7 @@ const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   "record-working": (run) => record("working", run),
   "record-fleet": (run) => record("fleet", run),
   "record-images": (run) => record("images", run),
+  "record-demo": (run) => record("demo", run),
   speed,
   network,
   memory,
@@ -59,6 +61,7 @@ const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   copies,
   dashboard,
   failover,
+  "first-demo": firstDemo,
   fleet,
   gradual,
   history,

@@ -16,6 +16,7 @@ it("the page has at most 1,500 words", () => {
     working: readRecord("working"),
     fleet: readRecord("fleet"),
     images: readRecord("images"),
+    demo: readRecord("demo"),
   };
   const words = benchmarksDocument(records).match(/\S*\w\S*/g) ?? [];
   expect(words.length).toBeLessThanOrEqual(1_500);
@@ -34,7 +35,13 @@ it("a record with a failed measurement shows its other figures, and says that th
       failover: { ...taken, figures: {}, failure: "etcd is missing" },
     },
   };
-  const page = benchmarksDocument({ main: record, working: undefined, fleet: undefined, images: undefined });
+  const page = benchmarksDocument({
+    main: record,
+    working: undefined,
+    fleet: undefined,
+    images: undefined,
+    demo: undefined,
+  });
   expect(page).toContain("its API answers | 900 ms | `abcdef12`: 1,000 ms | 0.70 (0.50–0.90) | 0.7 × |");
   expect(page).toContain("| leader paused | not measured | not measured | – |");
   expect(page).toContain("Other programs kept the machine busy");

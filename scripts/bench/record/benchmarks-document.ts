@@ -5,7 +5,7 @@ import { differencesTable } from "./differences-section.ts";
 import { fleetTables } from "./fleet-section.ts";
 import { type BenchRecord, figuresOf, type Records } from "./record-file.ts";
 
-export function benchmarksDocument({ main, working, fleet, images }: Records): string {
+export function benchmarksDocument({ main, working, fleet, images, demo }: Records): string {
   const figures = figuresOf(main);
   return `# Benchmarks
 
@@ -101,7 +101,14 @@ boards at a time. Each site's uplink has a delay of 50 ms each way, and the firs
 
 ${fleetTables(figuresOf(fleet))}
 
-## Other benchmarks
+## From a clone to the demo
+
+These figures are from a run of their own: \`npm run bench -- record-demo\`.
+${provenance(demo)}
+
+${comparison("`npm pack` of `b857c232`", "s", { "processor time of `npm run demo` in a fresh clone": figuresOf(demo)["first demo"] })}
+
+The second time takes ${medianText(figuresOf(demo)["second demo"]?.ours, "s")}.
 
 [Further benchmarks](../scripts/bench/README.md#the-other-benchmarks) print their figures when you run them.
 `;

@@ -14,6 +14,7 @@ export function pages(): ReadonlyMap<string, string> {
     working: readRecord("working"),
     fleet: readRecord("fleet"),
     images: readRecord("images"),
+    demo: readRecord("demo"),
   };
   const readme = join(root, "README.md");
   return new Map([

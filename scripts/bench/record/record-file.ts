@@ -5,7 +5,7 @@ import { z } from "zod";
 import { type Figures, figuresSchema } from "../figures.ts";
 
 /** The others take too long to be parts of `main`. */
-export type RecordName = "main" | "working" | "fleet" | "images";
+export type RecordName = "main" | "working" | "fleet" | "images" | "demo";
 export type Records = Readonly<Record<RecordName, BenchRecord | undefined>>;
 
 const measurementSchema = z.object({

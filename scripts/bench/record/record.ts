@@ -30,6 +30,7 @@ function stagesOf(name: RecordName, beside: string): readonly Stage[] {
     return [
       Object.fromEntries(["differences", "upgrade", "small-board"].map((part) => [part, ["images", "--only", part]])),
     ];
+  if (name === "demo") return [{ demo: ["first-demo", "--quick"] }];
   const speed = (rows: string) => ["speed", "--only", rows, "--beside", beside];
   return [
     { memory: ["memory", "--quick"], idle: ["idle", "--seconds", "120"], "idle-memory": speed("idle-memory") },
