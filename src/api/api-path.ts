@@ -56,7 +56,7 @@ export function apiVersionOfPlural(resource: string): string {
 export function resourceOfKind(kind: string): string {
   const word = kind.toLowerCase();
   const irregular = [word, `${word}es`, word.replace(/y$/, "ies")].find((plural) => groups.has(plural));
-  return irregular ?? `${word.replace(/policy$/, "policie")}s`;
+  return irregular ?? `${word.replace(/policy$/, "policie").replace(/settings$/, "setting")}s`;
 }
 
 /** Returns the path of an object or its subresource, or of the list if the place has no name. */

@@ -7,6 +7,7 @@ import { backupAnswers, fillBackups, fillInSchedule } from "./pages/backup-pages
 import { boardJobPages } from "./pages/board-job-pages.ts";
 import { boardListPages } from "./pages/board-list-pages.ts";
 import { boardPages, fillBrowsers } from "./pages/board-pages.ts";
+import { boardSettingsPages } from "./pages/board-settings-pages.ts";
 import { fillDeployOffers, fillInDeployForm } from "./pages/deploy-pages.ts";
 import { filesHash, fillFiles } from "./pages/files-pages.ts";
 import {
@@ -50,6 +51,7 @@ export const everyPage: readonly ListedPage[] = [
 
   // Boards and access
   ...boardPages,
+  ...boardSettingsPages,
 
   // Applications
   { name: "applications", hash: "#/workloads", fill: fillProblems },

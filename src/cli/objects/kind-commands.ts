@@ -24,6 +24,8 @@ export interface KindVerbs {
   followRollout(session: ObjectSession): (object: PlainObject) => Promise<boolean>;
   /** `approval` is the value that approves the stage that waits. */
   readApproval(object: PlainObject): { readonly approval?: string | undefined; readonly message?: string | undefined };
+  /** Carries out `bramble rollout restart`, for a kind without a pod template. */
+  restart?(session: ObjectSession, object: PlainObject): Promise<void>;
 }
 
 interface JobCommands {

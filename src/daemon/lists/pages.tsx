@@ -3,6 +3,7 @@
 import { applicationsDashboard } from "../../capabilities/applications/dashboard/applications-dashboard.tsx";
 import { backupsDashboard } from "../../capabilities/backups/dashboard/backups-dashboard.ts";
 import { boardJobsDashboard } from "../../capabilities/board-jobs/dashboard/board-jobs-dashboard.tsx";
+import { boardSettingsDashboard } from "../../capabilities/board-settings/dashboard/board-settings-dashboard.tsx";
 import { bridgesDashboard } from "../../capabilities/bridges/dashboard/bridges-dashboard.tsx";
 import { composeDashboard } from "../../capabilities/compose/dashboard/compose-dashboard.ts";
 import { demoDashboard } from "../../capabilities/demo/dashboard/demo-dashboard.tsx";
@@ -33,6 +34,7 @@ export const dashboardExtensions: readonly DashboardExtension[] = [
   devicesDashboard,
   rolloutsDashboard,
   boardJobsDashboard,
+  boardSettingsDashboard,
   imagesDashboard,
   updatesDashboard,
   sourcesDashboard,

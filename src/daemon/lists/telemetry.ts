@@ -1,6 +1,7 @@
 /** The extensions of the public MQTT topics. Problems in `attention`, and added fields, appear in this order. */
 
 import { backupsTelemetry } from "../../capabilities/backups/leader/backups-telemetry.ts";
+import { boardSettingsTelemetry } from "../../capabilities/board-settings/leader/telemetry/board-settings-telemetry.ts";
 import { bridgesTelemetry } from "../../capabilities/bridges/leader/bridges-telemetry.ts";
 import { composeTelemetry } from "../../capabilities/compose/leader/compose-telemetry.ts";
 import { devicesTelemetry } from "../../capabilities/devices/leader/devices-telemetry.ts";
@@ -30,6 +31,7 @@ export const telemetryExtensions: readonly TelemetryExtension[] = [
   sourcesTelemetry,
   backupsTelemetry,
   upgradesTelemetry,
+  boardSettingsTelemetry,
   theftTelemetry,
   monitoringTelemetry,
   // Comes last, because it replaces problems that the others have found.

@@ -15,7 +15,7 @@ export interface ObjectActionsProps {
   readonly isFinal?: boolean;
   /** Set in a table, where the buttons are small and name their object. */
   readonly isInRow?: boolean;
-  readonly onDeleted?: () => void;
+  readonly onDeleted?: (api: KubeApi) => void;
 }
 
 export function ObjectActions(props: ObjectActionsProps) {
@@ -43,7 +43,7 @@ export function DeleteButton({ place, consequence, isFinal = false, isInRow = fa
     const { warnings } = await api.request({ method: "DELETE", path, query: { dryRun: "All" } });
     const run = async () => {
       await deleteObject(api.send, object);
-      onDeleted?.();
+      onDeleted?.(api);
       return isFinal ? undefined : () => recreateObject(api.send, object);
     };
     const confirm = { title: `Delete ${name}?`, text, warnings };

@@ -66,6 +66,7 @@ const subjects: ReadonlyMap<string | undefined, Subject> = new Map([
   ["device", "boards"],
   ["upgrade", "boards"],
   ["reboot", "boards"],
+  ["settings", "boards"],
   ["claim", "storage"],
   ["copy", "storage"],
   ["volume", "storage"],

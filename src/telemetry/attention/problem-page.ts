@@ -17,11 +17,17 @@ const pagesOfKinds: ReadonlyMap<string | undefined, string> = new Map([
   ["Site", "#/sites"],
   ["Upgrade", "#/upgrade"],
 ]);
+/** Each object of these kinds has a page of its own. */
+const objectPagesOfKinds: ReadonlyMap<string, string> = new Map([
+  ["BoardJob", "#/board-jobs"],
+  ["BoardSettings", "#/board-settings"],
+]);
 const workloadKinds: readonly string[] = ["CronJob", "DaemonSet", "Deployment", "Job", "StatefulSet"];
 
 /** Returns the page as a URL fragment. A workload's page is preferred to that of its pod, which may soon be replaced. */
 export function findProblemPage({ kind = "", namespace, name, application, node, command }: Attention): string {
-  if (kind === "BoardJob") return `#/board-jobs/${namespace}/${name}`;
+  const ofObjects = objectPagesOfKinds.get(kind);
+  if (ofObjects !== undefined) return `${ofObjects}/${namespace ?? "-"}/${name}`;
   const ofKind = pagesOfKinds.get(kind);
   if (ofKind !== undefined) return ofKind;
   if (application !== undefined) return `#/workloads/${namespace}/${application.resource}/${application.name}`;

@@ -44,6 +44,9 @@ export const boardStates = [
 ] as const;
 export type BoardState = (typeof boardStates)[number];
 
+/** A board stays in these states until a person acts. */
+export const troubledStates: readonly BoardState[] = ["GoneBack", "Conflict", "Unable", "Changed"];
+
 /**
  * Why a board has gone back.
  * - `Refused`: the system did not take a setting, as with a wrong Wi-Fi password.

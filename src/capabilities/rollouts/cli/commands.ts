@@ -66,13 +66,17 @@ function addRolloutCommands(
       if (named === undefined) return showRolloutStatus(session, words, options, kinds);
       return showStatusOfWorkloads(session, await applications.listWorkloads(named), options);
     });
-  namespacedCommand(rollout.command("restart").description("replace all pods, with the same template"))
+  namespacedCommand(
+    rollout
+      .command("restart")
+      .description("replace all pods, with the same template, or try a failed change of boards again"),
+  )
     .argument("<object...>", "as in deployment/web or app/notes")
     .addOption(yesOption())
     .action(async (words: string[], flags: Flags) => {
       const session = await open(flags);
       const named = parseApplications(session, words, flags);
-      await (named === undefined ? restartRollout(session, words) : applications.restart(named));
+      await (named === undefined ? restartRollout(session, words, kinds) : applications.restart(named));
     });
   namespacedCommand(rollout.command("history").description("show each revision's time, author, changes and fate"))
     .argument("<object...>", "as in daemonset/web or app/notes")

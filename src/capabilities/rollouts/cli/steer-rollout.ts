@@ -1,4 +1,5 @@
 import { formatTime } from "../../../api/meta/time.ts";
+import { readObject } from "../../../api/requests/plain-objects.ts";
 import { restoreRevision } from "../../../api/requests/restore-revision.ts";
 import { revisionResource } from "../../../api/rules/workload-revisions.ts";
 import { findKindCommands, type KindCommands } from "../../../cli/objects/kind-commands.ts";
@@ -18,9 +19,15 @@ export function requireRollout({ kind: { group, plural, singular } }: Target): v
     throw new UsageError(`a ${singular} has no rollout: use a deployment, daemonset or statefulset`);
 }
 
-export async function restartRollout(session: ObjectSession, words: readonly string[]): Promise<void> {
+export async function restartRollout(
+  session: ObjectSession,
+  words: readonly string[],
+  kinds: readonly KindCommands[],
+): Promise<void> {
   const target = parseTarget(session.kinds, words);
   requireRollout(target);
+  const verbs = await findKindCommands(kinds, target.kind)?.load();
+  if (verbs?.restart) return verbs.restart(session, await readObject(session.request, session.pathOf(target)));
   const annotations = { "kubectl.kubernetes.io/restartedAt": formatTime(session.io.nowMs()) };
   await mergePatch(session, target, { spec: { template: { metadata: { annotations } } } });
   session.io.out(`${formatObjectName(target.kind, target.name)} restarted\n`);
