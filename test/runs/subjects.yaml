@@ -9,8 +9,6 @@ backups:
   - test/dashboard/backups.*
 board-jobs:
   - test/{dashboard,integration,lab,simulation}/**/board-job*
-board-settings:
-  - test/{dashboard,integration,lab,systems}/**/board-settings*
 bridges:
   - test/{disk,integration,lab}/*bridge*
   - test/simulation/bridges/**
