@@ -65,7 +65,13 @@ export async function openBoardContext<Link extends AgentLink>(
   voterTime.subscribe(options.onTime);
   const onTime = (timeMs: number) => voterTime.send(timeMs);
   const sessions = openSessions({ ...options, onTime }, { slice, fleetPart, desired, health });
-  const reporter = new BoardReporter({ ...options, health, onError, report: sessions.report });
+  const reporter = new BoardReporter({
+    ...options,
+    health,
+    onError,
+    report: sessions.report,
+    hasUnsent: sessions.hasUnsent,
+  });
   desired.slice.follow((next) => reporter.node.sliceChanged(next));
   return {
     ...options,
@@ -133,6 +139,7 @@ function openSessions(options: BoardContextOptions, { slice, fleetPart, desired,
   });
   return {
     report: session.report.bind(session),
+    hasUnsent: () => session.unsentCount > 0,
     end() {
       session.end();
       fleetSession.end();

@@ -9,6 +9,7 @@ import { NodeReporter, type NodeReporterOptions } from "./node/node-reporter.ts"
 
 export interface BoardReporterOptions extends NodeReporterOptions {
   readonly health: HealthTable;
+  readonly hasUnsent: () => boolean;
   readonly log: Logger;
   readonly onError: (error: unknown) => void;
 }
@@ -16,6 +17,8 @@ export interface BoardReporterOptions extends NodeReporterOptions {
 export class BoardReporter {
   /** Sends the item as soon as the link allows. It replaces older queued items about the same object. */
   readonly report: (item: ReportItem) => void;
+  /** Whether a voter has yet to acknowledge a report. */
+  readonly hasUnsent: () => boolean;
   readonly events: EventRecorder;
   readonly node: NodeReporter;
   /** The board's Node as the subject of events. Its name is also used as its uid, as clients expect. */
@@ -27,6 +30,7 @@ export class BoardReporter {
   constructor(options: BoardReporterOptions) {
     const { node, clock, report, health, log, onError } = options;
     this.report = report;
+    this.hasUnsent = options.hasUnsent;
     this.events = new EventRecorder(node, clock, report);
     this.node = new NodeReporter(options);
     this.ownNode = { kind: "Node", name: node, uid: node };

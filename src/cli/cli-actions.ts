@@ -91,6 +91,18 @@ export interface RunOptions {
   readonly upkeep: UpkeepSettings;
   /** The file and the level of a voter's audit log; none by default. */
   readonly audit?: { readonly file: string; readonly level: AuditLevel };
+  readonly configuration?: StartedConfiguration;
+}
+
+/** How the configuration file has entered into the options. */
+export interface StartedConfiguration {
+  readonly path: string;
+  /** The file's parsed values, or those of the copy that is on trial. */
+  readonly values: Readonly<Record<string, unknown>>;
+  /** The keys that a flag or a variable sets. */
+  readonly flagged: readonly string[];
+  /** By key, why a value cannot be what was meant. */
+  readonly mistakes: Readonly<Record<string, string>>;
 }
 
 /** The facts about this machine that settings are checked against. A fact that this user may not read is absent. */

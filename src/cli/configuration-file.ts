@@ -9,6 +9,11 @@ import type { ReadSettings } from "./settings-file.ts";
 
 export const defaultConfigurationPath = "/etc/bramble/config.yaml";
 
+/** The files of a trial of other values. `bramble run` renames `offered` to `taken` before it reads that, so it serves only once. */
+export function trialPathsOf(path: string) {
+  return { offered: `${path}.try`, taken: `${path}.tried`, refusal: `${path}.refused` };
+}
+
 const nothingSet: ReadSettings<Configuration> = { kind: "read", value: {}, lines: new Map() };
 
 /**

@@ -1,10 +1,12 @@
 /** `bramble run` has its own module, so that the long-lived process does not keep the other commands in memory. */
 
+import { rename, writeFile } from "node:fs/promises";
 import { Command } from "commander";
 import { diskRemedy, withDiskRemedy } from "../lib/disk-faults.ts";
 import { parseEndpoint } from "../lib/endpoint.ts";
 import { UsageError } from "../lib/errors.ts";
 import type { CliActions, CliContext, RunOptions } from "./cli-actions.ts";
+import { defaultConfigurationPath, trialPathsOf } from "./configuration-file.ts";
 import { ingressPortsOf } from "./judge-settings.ts";
 import { shortenUsageErrors } from "./mistyped-commands.ts";
 import { addRunOptions, type RunSettings } from "./run-options.ts";
@@ -38,14 +40,21 @@ export function addRunCommand(program: Command, actions: CliActions, io: CliCont
   addRunOptions(program.command("run"))
     .description("run this board in the foreground")
     .action(async (_: unknown, command: Command) => {
-      const { path, findings } = await resolveSettings(command, actions);
+      const trial = trialPathsOf(command.opts<RunSettings>().config ?? defaultConfigurationPath);
+      const triedPath = await rename(trial.offered, trial.taken).then(
+        () => trial.taken,
+        () => undefined,
+      );
+      const { path, findings, configuration } = await resolveSettings(command, actions, triedPath);
       const [first, ...others] = findings.filter(({ severity }) => severity === "fatal");
       if (first !== undefined) {
+        if (triedPath !== undefined) await writeFile(trial.refusal, first.message);
         const more = others.length === 0 ? "" : ` (and ${others.length} more: see \`bramble config check ${path}\`)`;
         throw new UsageError(`${findingText(path, first)}${more}`);
       }
       for (const finding of findings) io.err(`warning: ${findingText(path, finding)}\n`);
-      await actions.run(toRunOptions(command.opts<RunSettings>())).catch((cause: unknown) => {
+      const options = { ...toRunOptions(command.opts<RunSettings>()), ...(configuration && { configuration }) };
+      await actions.run(options).catch((cause: unknown) => {
         throw diskRemedy(cause) === undefined ? cause : new UsageError(withDiskRemedy(cause), { cause });
       });
     });

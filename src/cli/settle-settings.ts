@@ -1,6 +1,6 @@
 /** Merges and checks the settings from flags, environment, file and defaults, for `run` and `config check`. */
 import type { Command } from "commander";
-import type { CliActions } from "./cli-actions.ts";
+import type { CliActions, StartedConfiguration } from "./cli-actions.ts";
 import { applyConfiguration, defaultConfigurationPath, readConfigurationFile } from "./configuration-file.ts";
 import { type JudgedSettings, type Objection, type SettingKey, validateSettings } from "./judge-settings.ts";
 import type { RunSettings } from "./run-options.ts";
@@ -10,17 +10,25 @@ export interface SettingsFinding extends Pick<Objection, "severity" | "message">
   readonly line?: number;
 }
 
+export interface ResolvedSettings {
+  readonly path: string;
+  readonly findings: readonly SettingsFinding[];
+  /** Absent if the file cannot be parsed. */
+  readonly configuration?: StartedConfiguration;
+}
+
 /**
  * Merges the configuration file into `command`, which holds the parsed options of `bramble run`, and validates the
- * result. Throws `UsageError` if the file cannot be read.
+ * result. `triedPath` is read in the file's place. Throws `UsageError` if the file cannot be read.
  */
 export async function resolveSettings(
   command: Command,
   actions: Pick<CliActions, "settingsFacts">,
-): Promise<{ readonly path: string; readonly findings: readonly SettingsFinding[] }> {
+  triedPath?: string,
+): Promise<ResolvedSettings> {
   const { config } = command.opts<RunSettings>();
   const path = config ?? defaultConfigurationPath;
-  const read = await readConfigurationFile(config);
+  const read = await readConfigurationFile(triedPath ?? config);
   if (read.kind === "mistaken")
     return { path, findings: read.mistakes.map((mistake) => ({ ...mistake, severity: "fatal" })) };
   applyConfiguration(command, read.value);
@@ -32,7 +40,14 @@ export async function resolveSettings(
     return { ...finding, ...(line !== undefined && { line }) };
   });
   for (const warning of read.warnings ?? []) findings.push({ ...warning, severity: "warning" });
-  return { path, findings: findings.toSorted((one, other) => (one.line ?? 0) - (other.line ?? 0)) };
+  const mistakes = objections.filter(({ severity }) => severity === "mistake");
+  const configuration = {
+    path,
+    values: read.value,
+    flagged: (Object.keys(settings) as SettingKey[]).filter((key) => names.sourceOf(key) === "command"),
+    mistakes: Object.fromEntries(mistakes.flatMap(({ keys, message }) => keys.map((key) => [key, message]))),
+  };
+  return { path, findings: findings.toSorted((one, other) => (one.line ?? 0) - (other.line ?? 0)), configuration };
 }
 
 export function findingText(path: string, { line, message }: Pick<SettingsFinding, "line" | "message">): string {

@@ -141,7 +141,7 @@ function buildBoard(
   options: RunOptions,
   own: Pick<Board, "identity" | "credentials" | "directory" | "time" | "lastWriteMs" | "environment">,
 ): Board {
-  const { ingressPorts, remoteAccess, staticPods, upkeep, audit } = options;
+  const { ingressPorts, remoteAccess, staticPods, upkeep, audit, configuration } = options;
   return {
     ...own,
     history: options,
@@ -150,6 +150,7 @@ function buildBoard(
     remoteAccess,
     staticPods,
     upkeep,
+    configuration,
     ...(audit !== undefined && { audit }),
   };
 }

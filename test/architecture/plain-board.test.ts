@@ -41,6 +41,8 @@ const bridgeWork =
   /^src\/(capabilities\/bridges\/(board|linux)\/(?!bridges-part|board-bridges-service|host-network-names)|platform\/mqtt\/server\/)/;
 /** Loaded when the board has a BoardJob. */
 const jobWork = /^src\/capabilities\/board-jobs\/(?!board\/agent-extension|linux\/board-jobs-part)/;
+/** Loaded when the board has a BoardSettings. */
+const settingsWork = /^src\/capabilities\/board-settings\/(?!linux\/settings-part)/;
 /** Loaded when a Service or pod asks for a port of the board. */
 const portWork = /^src\/(network\/board-ports\/|platform\/host\/network\/(ipv6-relay|port-holders))/;
 /** Loaded when an Ingress has a host in `.local`. */
@@ -80,6 +82,7 @@ it("a plain board loads no voter's code", () => {
         composeWork,
         bridgeWork,
         jobWork,
+        settingsWork,
         portWork,
         localNameWork,
         otherCommands,

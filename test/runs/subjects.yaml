@@ -9,6 +9,8 @@ backups:
   - test/dashboard/backups.*
 board-jobs:
   - test/{dashboard,integration,lab,simulation}/**/board-job*
+board-settings:
+  - test/{dashboard,integration,lab,systems}/**/board-settings*
 bridges:
   - test/{disk,integration,lab}/*bridge*
   - test/simulation/bridges/**

@@ -4,6 +4,7 @@ import type { ApiPlugin } from "../../apiserver/api-plugin.ts";
 import { applicationsApiPlugin } from "../../capabilities/applications/leader/keep-deleted.ts";
 import { backupsApiPlugin } from "../../capabilities/backups/leader/api-plugin.ts";
 import { boardJobsApiPlugin } from "../../capabilities/board-jobs/leader/api-plugin.ts";
+import { boardSettingsApiPlugin } from "../../capabilities/board-settings/linux/api-plugin.ts";
 import { bridgesApiPlugin } from "../../capabilities/bridges/leader/api-plugin.ts";
 import { composeApiPlugin } from "../../capabilities/compose/leader/api-plugin.ts";
 import { devicesApiPlugin } from "../../capabilities/devices/leader/api-plugin.ts";
@@ -40,6 +41,7 @@ export const apiPlugins: readonly ApiPlugin[] = [
   standbysApiPlugin,
   bridgesApiPlugin,
   boardJobsApiPlugin,
+  boardSettingsApiPlugin,
   chartSettingsApiPlugin,
   applicationsApiPlugin,
 ];

@@ -2,6 +2,7 @@
 
 import { applicationsLeader } from "../../capabilities/applications/leader/reconcile.ts";
 import { backupsLeader } from "../../capabilities/backups/linux/backups-leader.ts";
+import { boardSettingsLeader, createTrialCheck } from "../../capabilities/board-settings/leader/reconcile.ts";
 import { bridgesLeader } from "../../capabilities/bridges/leader/reconcile.ts";
 import { composeLeader } from "../../capabilities/compose/leader/compose-leader.ts";
 import { composeNetworksLeader } from "../../capabilities/compose/leader/networks/networks-leader.ts";
@@ -19,7 +20,7 @@ import { findRepositoryExposure } from "../../capabilities/theft/leader/exposed-
 import { createTheftFinder } from "../../capabilities/theft/leader/stolen-revisions.ts";
 import { theftLeader } from "../../capabilities/theft/leader/theft-leader.ts";
 import { updatesLeader } from "../../capabilities/updates/leader/updates-leader.ts";
-import { upgradesLeader } from "../../capabilities/upgrades/linux/upgrades-leader.ts";
+import { listVoters, upgradesLeader } from "../../capabilities/upgrades/linux/upgrades-leader.ts";
 import { volumesLeader } from "../../capabilities/volumes/leader/volumes-leader.ts";
 import type { ControllerExtension } from "../../controllers/controller-extension.ts";
 import type { Leader } from "../../platform/board/leader.ts";
@@ -42,7 +43,8 @@ export const leaderExtensions: readonly ((leader: Leader) => ControllerExtension
   sourcesLeader,
   (leader) => backupsLeader(leader, findRepositoryExposure),
   bridgesLeader,
-  upgradesLeader,
+  (leader) => upgradesLeader(leader, createTrialCheck(leader)),
+  (leader) => boardSettingsLeader(leader, () => listVoters(leader)),
   (leader) => awayLeader(leader, leader.board.identity.node),
   theftLeader,
   standbysLeader,

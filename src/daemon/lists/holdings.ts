@@ -1,5 +1,6 @@
 /** Lists the data that capabilities have put on a board, for `bramble boards remove --stolen`. */
 
+import { settingsHoldings } from "../../capabilities/board-settings/contract/settings-holdings.ts";
 import { bridgeHoldings } from "../../capabilities/bridges/contract/bridge-holdings.ts";
 import { ingressHoldings } from "../../capabilities/ingress/contract/ingress-holdings.ts";
 import type { HoldingFinder } from "../../capabilities/theft/contract/holding.ts";
@@ -15,6 +16,7 @@ export const holdingFinders: readonly HoldingFinder[] = [
   boardJobHoldings,
   ingressHoldings,
   bridgeHoldings,
+  settingsHoldings,
   variantHoldings,
   stampedValueHoldings,
   volumeHoldings,

@@ -2,6 +2,7 @@
 
 import { backupsPart, savedPathsPart } from "../../capabilities/backups/linux/backups-part.ts";
 import { boardJobsPart } from "../../capabilities/board-jobs/linux/board-jobs-part.ts";
+import { boardSettingsPart } from "../../capabilities/board-settings/linux/settings-part.ts";
 import { bridgesPart } from "../../capabilities/bridges/linux/bridges-part.ts";
 import {
   composeNetworkPart,
@@ -87,4 +88,5 @@ export const laterParts: readonly BoardPart[] = [
   rangesPart,
   connectionTablePart,
   upgradePart,
+  boardSettingsPart,
 ];

@@ -3,6 +3,7 @@
 import type { SliceExtension } from "../../boards/slice-extension.ts";
 import { savedPathSlices } from "../../capabilities/backups/leader/saved-path-slices.ts";
 import { boardJobSlices } from "../../capabilities/board-jobs/leader/board-job-slices.ts";
+import { settingsSlices } from "../../capabilities/board-settings/leader/settings-slices.ts";
 import { bridgeSlices } from "../../capabilities/bridges/leader/bridge-slices.ts";
 import { composeSlices } from "../../capabilities/compose/leader/compose-slices.ts";
 import { deviceSlices } from "../../capabilities/devices/leader/device-slices.ts";
@@ -34,4 +35,5 @@ export const sliceExtensions: readonly SliceExtension[] = [
   composeSlices,
   standbySlices,
   boardJobSlices,
+  settingsSlices,
 ];

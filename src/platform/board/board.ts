@@ -31,6 +31,7 @@ export interface Board {
   readonly upkeep?: RunOptions["upkeep"];
   /** The audit log of a voter; none by default. */
   readonly audit?: NonNullable<RunOptions["audit"]>;
+  readonly configuration?: RunOptions["configuration"];
   /** Set on the boards of `bramble demo`. */
   readonly confinement?: Confinement;
 }

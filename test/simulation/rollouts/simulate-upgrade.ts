@@ -7,8 +7,8 @@ import { type Steering, upgradeControlPatch } from "../../../src/capabilities/up
 import { type Upgrade, upgradeResource } from "../../../src/capabilities/upgrades/contract/upgrade.ts";
 import { buildBoardOrders } from "../../../src/capabilities/upgrades/leader/board-orders.ts";
 import { planRestarts } from "../../../src/capabilities/upgrades/leader/plan-restarts.ts";
-import { Stopwatches } from "../../../src/capabilities/upgrades/leader/stopwatches.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
+import { Stopwatches } from "../../../src/lib/stopwatches.ts";
 import { makeNode } from "../../support/client/objects.ts";
 import { releaseFlaws, UpgradingBoard } from "./upgrading-board.ts";
 

@@ -81,7 +81,6 @@ const stageSchema = define(
   { name: requiredText, boards: names, hasPassed: flag },
   { boards: "The boards that may run the version." },
 );
-export type BegunStage = z.infer<typeof stageSchema>;
 
 /**
  * - `Scheduled`, `Suspended`: as the spec says.

@@ -12,6 +12,11 @@ import { formatBoardNames } from "../../../lib/board-names.ts";
 import { rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
 import { isWithinHours } from "../../rollouts/contract/hours.ts";
 import type { RolloutPolicy } from "../../rollouts/contract/rollout-policy.ts";
+import {
+  planBoardStages,
+  type StagedBoard,
+  type StagesPlan,
+} from "../../rollouts/contract/stages/plan-board-stages.ts";
 import { readRolloutSettings } from "../../rollouts/contract/stages/terms.ts";
 import { type BoardJob, boardJobResource } from "../contract/board-job.ts";
 import {
@@ -26,11 +31,20 @@ import {
 import type { JobReport } from "../contract/run.ts";
 import { judgeBoard, type Standing, unable } from "./board-states.ts";
 import { planOrder, suspendOrder } from "./plan-order.ts";
-import { planStages, type StagesPlan } from "./plan-stages.ts";
 import { selectBoards } from "./select-boards.ts";
 
 /** Boards may each have a message of their own, and the status must stay small. */
 const messagesMax = 20;
+
+const stagedStates = {
+  Unaware: "unaware",
+  Waiting: "hindered",
+  Missed: "hindered",
+  Held: "due",
+  Ready: "due",
+  Succeeded: "succeeded",
+  Failed: "failed",
+} as const satisfies Record<string, StagedBoard["state"]>;
 
 export interface JobView {
   readonly job: BoardJob;
@@ -161,9 +175,17 @@ function stageBoards(
     const zone = timeZone ?? annotations?.[timeZoneAnnotation] ?? "UTC";
     const isOpen = windows === undefined || isWithinHours(windows, zones(isTimeZone(zone) ? zone : "UTC"), nowMs);
     const isInHours = isOpen && !order.suspend;
-    return { name, node, state, isOnline: isNodeReady(node), isInHours, succeededMs: succeededMs(name) };
+    return {
+      name,
+      node,
+      state: stagedStates[state],
+      isOnline: isNodeReady(node),
+      isInHours,
+      succeededMs: succeededMs(name),
+    };
   });
-  return planStages(settings, begun, boards, order.version);
+  const change = { version: order.version, subject: "the job", remedy: "a changed template begins again" };
+  return planBoardStages(settings, begun, boards, change);
 }
 
 function groupBoards(standings: ReadonlyMap<Node, Standing>): BoardGroup[] {

@@ -106,6 +106,10 @@ export function listSettings({ config, interfaces, sshKeys = [], ...others }: Se
   return new Map(entries.filter(([, value]) => value !== undefined));
 }
 
+export function listSecretNames({ wifi = [] }: Settings): string[] {
+  return [...new Set(wifi.flatMap(({ secretName }) => secretName ?? []))];
+}
+
 /** Whether a change of these settings can interrupt a board's link. */
 export function mayInterruptLink({ wifi, config, interfaces }: Settings): boolean {
   return (wifi ?? config ?? interfaces) !== undefined;

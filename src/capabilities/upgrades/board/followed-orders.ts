@@ -6,12 +6,12 @@ import { toOneLine } from "../../../lib/one-line.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import type { Outcome } from "../../../lib/parts/part-loop.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
+import { HeldRestart } from "../../rollouts/contract/busy/held-restart.ts";
 import type { OpenRestartQuestion } from "../../rollouts/contract/busy/restart-question.ts";
 import type { UpgradeReport } from "../contract/board-report.ts";
 import { areSameKeys, type KeyList, readKeyList } from "../contract/key-list.ts";
 import { rebootOrderSchema, trustOrderSchema, type UpgradeOrder, upgradeOrderSchema } from "../contract/orders.ts";
 import { applyKeyChanges } from "./follow-keys.ts";
-import { HeldRestart } from "./held-restart.ts";
 import { type PlannedStep, Upgrader, type UpgraderOptions } from "./upgrader.ts";
 
 export interface FollowedOrdersOptions extends UpgraderOptions {

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { jsonAs } from "../../../lib/parse-json.ts";
 import type { HealthRow } from "../../../lib/parts/fault.ts";
+import { describeNewFault, faultKey } from "../contract/new-fault.ts";
 import type { UpgradeTarget } from "../contract/orders.ts";
 import type { Installed } from "./ports.ts";
 
@@ -29,11 +30,6 @@ export type TrialVerdict = { readonly type: "confirm" | "wait" } | { readonly ty
 const steadyMs = 70_000;
 const defaultLimitMs = 80_000;
 
-/** These faults depend on the site's uplink, power supply and temperature, not on the version. */
-const faultsOfSite = ["ResolverSilent", "OnePortOnly", "ProxyCutsConnections", "UnderVoltage", "Hot"];
-
-const faultKey = ({ part, reason }: HealthRow) => `${part}/${reason}`;
-
 export function serializeTrialNote(round: string, { faults, pods }: BoardCondition): string {
   const readyPods = pods.filter(({ isReady }) => isReady).map(({ uid }) => uid);
   return JSON.stringify({ round, faults: faults.map(faultKey), readyPods } satisfies TrialNote);
@@ -58,12 +54,8 @@ export function evaluateTrial(
 
 /** Describes a problem that is new since the upgrade. Reaching no voter is always new: a voter ordered the trial. */
 function findTrialProblem(target: UpgradeTarget, before: TrialNote, board: BoardCondition): string | undefined {
-  const hasOnePort = board.faults.some(({ reason }) => reason === "OnePortOnly");
-  const excused = hasOnePort ? [...faultsOfSite, "RelayUnreachable"] : faultsOfSite;
-  const fault = board.faults.find(
-    (row) => row.part !== "upgrade" && !excused.includes(row.reason) && !before.faults.includes(faultKey(row)),
-  );
-  if (fault !== undefined) return `it had the new fault ${fault.reason}: ${fault.message}`;
+  const fault = describeNewFault(before.faults, board.faults, "upgrade");
+  if (fault !== undefined) return fault;
   if (!board.reachesFleet) return "it did not reach the fleet's voters";
   if (target === "program") return undefined;
   if (!board.hasEngine) return "its container engine did not answer";

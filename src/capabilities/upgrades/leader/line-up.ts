@@ -2,8 +2,8 @@
 import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
 import type { Member } from "../../rollouts/contract/stages/member.ts";
 import { chooseStageMembers } from "../../rollouts/contract/stages/stages.ts";
+import { type FleetState, nodeReadiness, restartRank } from "../contract/fleet-state.ts";
 import { type UpgradeBoard, type UpgradeStage, votersStage } from "../contract/upgrade-status.ts";
-import { type FleetState, nodeReadiness, restartRank } from "./fleet-state.ts";
 
 export interface StageAssignment {
   readonly stages: UpgradeStage[];

@@ -3,11 +3,11 @@
 import type { Node } from "../../../api/kinds/node.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { type UpgradeAnswer, upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
+import { nodeReadiness } from "../contract/fleet-state.ts";
 import { orderId, type UpgradeTarget } from "../contract/orders.ts";
 import { isSkippedOnRequest, skippedOnRequest } from "../contract/steering.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import type { UpgradeBoard } from "../contract/upgrade-status.ts";
-import { nodeReadiness } from "./fleet-state.ts";
 
 export interface ObservedBoard extends UpgradeBoard {
   readonly node: Node;

@@ -5,7 +5,6 @@ import { createHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts
 import { type Stage, type StageMember, walkStages } from "../../rollouts/contract/stages/walk-stages.ts";
 import { upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
 import { rebootSelectsBoard } from "../contract/chooses-board.ts";
-import type { Reboot, RebootBoard } from "../contract/reboot.ts";
 import {
   decideRestartTurn,
   type FleetState,
@@ -13,7 +12,8 @@ import {
   missingPolicyText,
   nodeReadiness,
   restartRank,
-} from "./fleet-state.ts";
+} from "../contract/fleet-state.ts";
+import type { Reboot, RebootBoard } from "../contract/reboot.ts";
 
 export interface RebootFacts {
   /** Returns how long this leader has seen the board in its current state. */

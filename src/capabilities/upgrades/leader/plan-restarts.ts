@@ -1,11 +1,13 @@
 /** Plans all Upgrades and Reboots together, so that they never restart boards at the same time. Pure. */
+
+import type { Stopwatches } from "../../../lib/stopwatches.ts";
 import { upgradeReportOf } from "../contract/board-report.ts";
+import { type FleetState, nodeReadiness } from "../contract/fleet-state.ts";
 import type { Reboot } from "../contract/reboot.ts";
+import { listRebootingBoards, listUpgradingBoards } from "../contract/restarting-boards.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
-import { type FleetState, nodeReadiness } from "./fleet-state.ts";
 import { planUpgrade } from "./plan.ts";
 import { planReboot } from "./plan-reboot.ts";
-import type { Stopwatches } from "./stopwatches.ts";
 
 export interface Restarts {
   readonly upgrades: readonly Upgrade[];
@@ -34,28 +36,19 @@ export function planRestarts(
   let handOverTo: string | undefined;
   const upgrades = before.upgrades.map((upgrade) => {
     const facts = { ...stateTimers(upgrade), attemptMs: ageOf(`${upgrade.metadata.uid}`) };
-    const plan = planUpgrade(upgrade, fleet, { ...facts, rebooting: findRebootingBoard(before.reboots) });
+    const plan = planUpgrade(upgrade, fleet, { ...facts, rebooting: listRebootingBoards(before.reboots)[0] });
     handOverTo ??= plan.handOverTo;
     return { ...upgrade, status: plan.status };
   });
   const reboots: Reboot[] = [];
   for (const reboot of before.reboots) {
     const others = [...before.reboots.filter((other) => other !== reboot), ...reboots];
-    const busy = findUpgradingBoard([...before.upgrades, ...upgrades]) ?? findRebootingBoard(others);
+    const busy = listUpgradingBoards([...before.upgrades, ...upgrades])[0] ?? listRebootingBoards(others)[0];
     const plan = planReboot(reboot, fleet, { ...stateTimers(reboot), busy });
     handOverTo ??= plan.handOverTo;
     reboots.push({ ...reboot, status: plan.status });
   }
   return { upgrades, reboots, handOverTo };
-}
-
-function findRebootingBoard(reboots: readonly Reboot[]): string | undefined {
-  return reboots.flatMap(({ status }) => status.boards ?? []).find(({ state }) => state === "Rebooting")?.name;
-}
-
-function findUpgradingBoard(upgrades: readonly Upgrade[]): string | undefined {
-  const boards = upgrades.flatMap(({ status }) => status.boards ?? []);
-  return boards.find(({ state, step }) => state === "Switching" || step === "stage")?.name;
 }
 
 function* listTimedStates({ upgrades, reboots }: Restarts, { nodes }: Pick<FleetState, "nodes">) {

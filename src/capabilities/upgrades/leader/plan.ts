@@ -3,10 +3,16 @@
 import { createHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
 import { oneStage } from "../../rollouts/contract/stages/terms.ts";
 import { whyOrdersUnsupported } from "../contract/board-report.ts";
+import {
+  type FleetState,
+  formatNames,
+  missingPolicyText,
+  nodeReadiness,
+  unhealthyVoters,
+} from "../contract/fleet-state.ts";
 import { checkName, type UpgradeStep } from "../contract/orders.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import { isBoardWatched, type UpgradeBoard, type UpgradeStatus } from "../contract/upgrade-status.ts";
-import { type FleetState, formatNames, missingPolicyText, nodeReadiness, unhealthyVoters } from "./fleet-state.ts";
 import { assignStages } from "./line-up.ts";
 import { hasFailed, isNewRound, isPending, isSwitching, type ObservedBoard, observeBoard } from "./observe-board.ts";
 import { replaceTester } from "./replace-tester.ts";

@@ -5,17 +5,17 @@ import { type Controller, done, type Outcome } from "../../../client/controller.
 import { defineController, watch } from "../../../client/define-controller.ts";
 import type { LeaderContext } from "../../../controllers/controller-extension.ts";
 import { StatusWriter } from "../../../controllers/status-writer.ts";
+import { Stopwatches } from "../../../lib/stopwatches.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { isReleaseImage } from "../../images/contract/release-image.ts";
 import { resolvePolicy } from "../../rollouts/contract/gradual-policy.ts";
 import { rolloutPolicyResource } from "../../rollouts/contract/rollout-policy.ts";
+import type { Voter } from "../contract/fleet-state.ts";
 import { upgradeName } from "../contract/orders.ts";
 import { rebootResource } from "../contract/reboot.ts";
 import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
-import type { Voter } from "./fleet-state.ts";
 import { planRestarts } from "./plan-restarts.ts";
 import { releaseImages } from "./release-images.ts";
-import { Stopwatches } from "./stopwatches.ts";
 
 export interface UpgradePorts {
   voters(): readonly Voter[];

@@ -1,8 +1,6 @@
 /** Decides each board's next step: which boards fetch the release, which stage it, and which restart. Pure. */
 
 import type { ClosedFor } from "../../rollouts/contract/stages/switch-hours.ts";
-import type { UpgradeStep } from "../contract/orders.ts";
-import type { Upgrade } from "../contract/upgrade.ts";
 import {
   decideRestartTurn,
   type FleetState,
@@ -10,7 +8,9 @@ import {
   formatNames,
   nodeReadiness,
   restartRank,
-} from "./fleet-state.ts";
+} from "../contract/fleet-state.ts";
+import type { UpgradeStep } from "../contract/orders.ts";
+import type { Upgrade } from "../contract/upgrade.ts";
 import { isPending, isSwitching, type ObservedBoard } from "./observe-board.ts";
 import type { OpenStages } from "./upgrade-stages.ts";
 

@@ -2,9 +2,9 @@
 import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
 import { stageWaitSeconds } from "../../rollouts/contract/stages/stages.ts";
 import { type Obstacle, type StageMember, walkStages } from "../../rollouts/contract/stages/walk-stages.ts";
+import { type FleetState, findVoter, formatNames, nodeReadiness } from "../contract/fleet-state.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import type { UpgradeStage } from "../contract/upgrade-status.ts";
-import { type FleetState, findVoter, formatNames, nodeReadiness } from "./fleet-state.ts";
 import { isNewRound, isPending, type ObservedBoard } from "./observe-board.ts";
 
 export interface StageFacts {

@@ -1,6 +1,6 @@
 /** Finds this program's slots from the environment variables that the starter sets. */
 
-import { runCommand } from "../../../platform/host/run-command.ts";
+import { restartProgram } from "../../../platform/host/restart-board.ts";
 import type { FoundSlots } from "../board/ports.ts";
 import { ProgramSlots } from "./program-slots.ts";
 
@@ -16,11 +16,7 @@ export function findProgramSlots(env: NodeJS.ProcessEnv = process.env): FoundSlo
       unavailable:
         "nothing would start the program again: run it as the service bramble, or set BRAMBLE_SUPERVISOR=other under another supervisor",
     };
-  const restart = async () => {
-    // Restart through systemctl: after a plain exit, systemd may wait for up to two minutes.
-    if (supervisor === "systemd") await runCommand(["systemctl", "restart", "--no-block", "bramble.service"]);
-    else process.kill(process.pid, "SIGTERM");
-  };
+  const restart = () => restartProgram(supervisor);
   return {
     slots: new ProgramSlots({ directory, packageDirectory, running, trialMs: Number(seconds) * 1_000, restart }),
   };

@@ -9,7 +9,7 @@ import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type BoardPartContext, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
 import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
+import { rebootSystem } from "../../../platform/host/restart-board.ts";
 import type { FindBlob } from "../../images/contract/blob-service.ts";
 import type { OpenRestartQuestion } from "../../rollouts/contract/busy/restart-question.ts";
 import { listDataPaths } from "../board/data-paths.ts";
@@ -64,7 +64,7 @@ export async function startUpgradeWork(context: Context): Promise<RunningPart> {
     unpack: (path, size, signal) => unpackBlob(path, unpacked, size, signal),
     isRebootRequired: () => existsSync("/run/reboot-required"),
     openRestartQuestion: services.openRestartQuestion,
-    reboot,
+    reboot: rebootSystem,
   });
   const reconcile = (_damage: unknown, signal: AbortSignal) => orders.reconcile(signal);
   // The timeout is an hour, because writing a system to a slow SD card takes a long time.
@@ -89,11 +89,4 @@ function readBoardCondition({ desired, lacksLeader, health, reporter, services }
     })),
     uptimeMs: process.uptime() * 1_000,
   };
-}
-
-/** Reboots through systemd, as the service lacks CAP_SYS_BOOT. Refuses outside systemd: this may be a workstation. */
-async function reboot(): Promise<void> {
-  if (!process.env["NOTIFY_SOCKET"])
-    throw new Error("bramble does not run as a service of systemd there: reboot it by hand");
-  await runCommand(["systemctl", "reboot"]);
 }

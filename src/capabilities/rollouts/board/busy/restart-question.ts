@@ -4,7 +4,7 @@ import type { AgentContext } from "../../../../agent/agent-context.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodActive } from "../../../../api/kinds/pod-state.ts";
 import { hasStopQuestion } from "../../contract/busy/annotations.ts";
-import type { RestartQuestion } from "../../contract/busy/restart-question.ts";
+import type { RestartPurpose, RestartQuestion } from "../../contract/busy/restart-question.ts";
 import { isRefusal } from "../../contract/busy/stop-request.ts";
 import { askContainer, limitOf } from "./ask-container.ts";
 import { WaitRecord } from "./wait-record.ts";
@@ -12,7 +12,7 @@ import { WaitRecord } from "./wait-record.ts";
 /** The time is counted for the board, so that neither new pods nor pods that take turns can prolong the wait. */
 export async function openRestartQuestion(
   context: AgentContext,
-  purpose: "reboot" | "upgrade",
+  purpose: RestartPurpose,
   round: string,
 ): Promise<RestartQuestion> {
   const path = join(dirname(context.podsDirectory), `not-now-${purpose}.json`);

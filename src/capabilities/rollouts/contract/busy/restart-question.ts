@@ -8,7 +8,9 @@ export interface RestartQuestion {
   pause(): void;
 }
 
+export type RestartPurpose = "reboot" | "upgrade" | "settings";
+
 /** The limits begin again only with another `round`. */
-export type OpenRestartQuestion = (purpose: "reboot" | "upgrade", round: string) => Promise<RestartQuestion>;
+export type OpenRestartQuestion = (purpose: RestartPurpose, round: string) => Promise<RestartQuestion>;
 
 export const restartQuestionService = defineService<OpenRestartQuestion>("questions before a restart");

@@ -27,7 +27,7 @@ export interface RolloutSettings {
 
 export interface RolloutWorkload extends Pick<ApiObject, "metadata"> {
   readonly spec: {
-    readonly template: unknown;
+    readonly template?: unknown;
     readonly paused?: boolean | undefined;
     readonly progressDeadlineSeconds?: number;
   };

@@ -1,5 +1,5 @@
-/** Holds a reboot or an upgrade's restart while a container says "not now". */
-import type { OpenRestartQuestion, RestartQuestion } from "../../rollouts/contract/busy/restart-question.ts";
+/** Holds a reboot, an upgrade's restart or a change of settings while a container says "not now". */
+import type { OpenRestartQuestion, RestartQuestion } from "./restart-question.ts";
 
 export interface RestartState {
   /** Names the restart for which the containers are asked; undefined if they are not. */

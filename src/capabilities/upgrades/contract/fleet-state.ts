@@ -30,11 +30,11 @@ export function nodeReadiness(node: Node | undefined): "ready" | "notReady" | "a
   return status === "True" ? "ready" : status === "False" ? "notReady" : "away";
 }
 
-export function findVoter({ voters }: FleetState, board: string): Voter | undefined {
+export function findVoter({ voters }: Pick<FleetState, "voters">, board: string): Voter | undefined {
   return voters.find(({ node }) => node === board);
 }
 
-export function unhealthyVoters({ voters, nodes }: FleetState): readonly string[] {
+export function unhealthyVoters({ voters, nodes }: Pick<FleetState, "voters" | "nodes">): readonly string[] {
   return voters
     .filter(({ node, isCaughtUp }) => !isCaughtUp || (nodes.has(node) && nodeReadiness(nodes.get(node)) !== "ready"))
     .map(({ node }) => node);
@@ -59,7 +59,7 @@ export function decideRestartTurn(board: string, fleet: FleetState, isDone: (vot
 }
 
 /** Returns the board's place in the restart order: non-voters first, then voters, then the leader. */
-export function restartRank(board: string, fleet: FleetState): number {
+export function restartRank(board: string, fleet: Pick<FleetState, "voters">): number {
   const voter = findVoter(fleet, board);
   return voter === undefined ? 0 : voter.isLeader ? 2 : 1;
 }

@@ -1,41 +1,56 @@
-/** Decides which boards may run a BoardJob that has stages. They pass as those of a rollout do. Pure. */
-import type { Node } from "../../../api/kinds/node.ts";
-import { resolvePercent } from "../../../api/meta/int-or-string.ts";
-import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { pausedAnnotation } from "../../rollouts/contract/annotations.ts";
-import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
-import { stageWaitSeconds } from "../../rollouts/contract/stages/stages.ts";
-import type { RolloutSettings } from "../../rollouts/contract/stages/terms.ts";
-import { type Obstacle, type StageMember, walkStages } from "../../rollouts/contract/stages/walk-stages.ts";
-import type { BegunStage, BoardState } from "../contract/board-job-status.ts";
+/** Decides which boards may take a change that has no pods in the API, such as a BoardJob. Stages pass as in a rollout. Pure. */
+import type { Node } from "../../../../api/kinds/node.ts";
+import { resolvePercent } from "../../../../api/meta/int-or-string.ts";
+import { matchesLabelSelector } from "../../../../api/selectors/label-selector.ts";
+import { formatBoardNames } from "../../../../lib/board-names.ts";
+import { pausedAnnotation } from "../annotations.ts";
+import type { RolloutStage } from "../rollout-policy.ts";
+import { stageWaitSeconds } from "./stages.ts";
+import type { RolloutSettings } from "./terms.ts";
+import { type Obstacle, type StageMember, walkStages } from "./walk-stages.ts";
+
+export interface BegunStage {
+  readonly name: string;
+  /** The boards that may take the change. */
+  readonly boards: string[];
+  readonly hasPassed?: boolean | undefined;
+}
+
+export interface StagedChange {
+  /** It is part of an approval, so that this counts for no other version. */
+  readonly version: string;
+  /** Such as `the job`. */
+  readonly subject: string;
+  /** How a person goes on after a failure. */
+  readonly remedy: string;
+}
 
 export interface StagedBoard {
   readonly name: string;
   readonly node: Node;
-  readonly state: BoardState;
+  /** `unaware`: it has not confirmed the order. `hindered`: it cannot take the change now, and nobody waits for it. */
+  readonly state: "unaware" | "hindered" | "due" | "succeeded" | "failed";
   readonly isOnline: boolean;
   /** Whether the policy's hours let the board begin now. */
   readonly isInHours: boolean;
-  /** How long it has been online since its run succeeded. */
+  /** How long it has been online since it succeeded. */
   readonly succeededMs: number;
 }
 
 export interface StagesPlan {
   readonly stages: BegunStage[];
-  /** Whether no further board gets the job until a person acts. */
+  /** Whether no further board gets the change until a person acts. */
   readonly isHalted: boolean;
   readonly message?: string | undefined;
   readonly approval?: string | undefined;
   readonly recheckMs?: number | undefined;
 }
 
-/** `version` is part of an approval, so that it counts for no other. */
-export function planStages(
+export function planBoardStages(
   settings: RolloutSettings,
   begun: readonly BegunStage[],
   boards: readonly StagedBoard[],
-  version: string,
+  change: StagedChange,
 ): StagesPlan {
   const { missingPolicy, isPaused, approved, maxUnavailable = "100%" } = settings;
   if (missingPolicy !== undefined)
@@ -45,7 +60,7 @@ export function planStages(
       message: `the RolloutPolicy ${missingPolicy} does not exist: create it`,
     };
   const released = new Set(begun.flatMap((stage) => stage.boards));
-  const approvalOf = (name: string) => `${version}/${name}`;
+  const approvalOf = (name: string) => `${change.version}/${name}`;
   const stages = divideBoards(settings.stages, begun, boards).map(({ stage, before, chosen }, index, all) => ({
     ...stage,
     chosen,
@@ -77,13 +92,13 @@ export function planStages(
     isHalted: isPaused || isApproval || current?.reason === "failed",
     message: isPaused
       ? `paused by the annotation ${pausedAnnotation}`
-      : current && describe(current.stage.name, current),
+      : current && describe(current.stage.name, current, change),
     approval: isApproval ? approvalOf(current.stage.name) : undefined,
     recheckMs: waiting.some(({ isInHours }) => !isInHours) ? 60_000 : current?.recheckMs,
   };
 }
 
-/** A board stays in the stage that has let it run. */
+/** A board stays in the stage that has admitted it. */
 function divideBoards(policy: readonly RolloutStage[], begun: readonly BegunStage[], boards: readonly StagedBoard[]) {
   const kept = begun.filter((before) => policy.some(({ name }) => name === before.name));
   const taken = new Set(kept.flatMap((stage) => stage.boards));
@@ -101,8 +116,8 @@ function divideBoards(policy: readonly RolloutStage[], begun: readonly BegunStag
 }
 
 /**
- * A stage with a count takes boards that can run the job now. If all its boards have left without a result, one more
- * stands in, but no second, because the job may be the cause.
+ * A stage with a count takes boards that can begin now. If all its boards have left without a result, one more
+ * stands in, but no second, because the change may be the cause.
  */
 function chooseFurther(
   { count = "100%" }: RolloutStage,
@@ -121,27 +136,27 @@ function chooseFurther(
 }
 
 function canBegin({ state, isOnline }: StagedBoard): boolean {
-  return isOnline && state !== "Unaware" && state !== "Waiting" && state !== "Missed";
+  return isOnline && state !== "unaware" && state !== "hindered";
 }
 
 function toMember({ name, state, isOnline, succeededMs }: StagedBoard, isReleased: boolean): StageMember {
-  if (isReleased && state === "Failed") return { name, state: "failed" };
-  if (!isOnline || state === "Waiting" || state === "Missed") return { name, state: "absent" };
-  return isReleased && state === "Succeeded"
+  if (isReleased && state === "failed") return { name, state: "failed" };
+  if (!isOnline || state === "hindered") return { name, state: "absent" };
+  return isReleased && state === "succeeded"
     ? { name, state: "ready", readyMs: succeededMs }
     : { name, state: "pending" };
 }
 
-function describe(stage: string, { reason, members }: Obstacle): string {
+function describe(stage: string, { reason, members }: Obstacle, { subject, remedy }: StagedChange): string {
   const names = formatBoardNames(members);
   switch (reason) {
     case "barred":
       return `the stage ${stage} waits for \`bramble rollout approve\``;
     case "failed":
-      return `it has failed on ${names} in the stage ${stage}, so no further board gets it; a changed template begins again`;
+      return `it has failed on ${names} in the stage ${stage}, so no further board gets it; ${remedy}`;
     case "unproved":
     case "lost":
-      return `the stage ${stage} has no board that can test the job: it waits for ${names}`;
+      return `the stage ${stage} has no board that can test ${subject}: it waits for ${names}`;
     case "pending":
     case "watched":
       return `the stage ${stage} is under way`;

@@ -1,0 +1,170 @@
+/** Answers the board's orders for settings, and begins a trial when one of them has its turn. */
+import { messageOf } from "../../../lib/errors.ts";
+import { toOneLine } from "../../../lib/one-line.ts";
+import type { Outcome } from "../../../lib/parts/part-loop.ts";
+import { HeldRestart } from "../../rollouts/contract/busy/held-restart.ts";
+import type { Passwords, SettingsAnswer, SettingsOrder } from "../contract/order.ts";
+import { type BoardPorts, type NamedSetting, pairWithSetters } from "./ports.ts";
+import { RecordBook, type Trial, type TrialOutcome } from "./record.ts";
+import { idOf, type PlannedChange, refusalOf, TrialRunner } from "./trial-runner.ts";
+
+type Verdict = Omit<SettingsAnswer, "uid" | "version" | "attempt">;
+
+/** Recheck interval during a trial. */
+const trialMs = 1_000;
+/** Recheck interval while a container says "not now", or no voter has heard that a trial is to begin. */
+const soonMs = 5_000;
+/** Recheck interval without a link, which a network in reserve may bring back. */
+const searchMs = 20_000;
+/** Recheck interval for changes by hand, and for means that the system lacks. */
+const laterMs = 600_000;
+
+export class SettingsKeeper {
+  readonly #ports: BoardPorts;
+  readonly #book: RecordBook;
+  readonly #runner: TrialRunner;
+  /** By the order's uid. */
+  readonly #held = new Map<string, HeldRestart>();
+  #answers: readonly SettingsAnswer[] = [];
+
+  private constructor(ports: BoardPorts, book: RecordBook) {
+    this.#ports = ports;
+    this.#book = book;
+    this.#runner = new TrialRunner(ports, book);
+  }
+
+  /** Throws if the board's record cannot be read. */
+  static async open(ports: BoardPorts): Promise<SettingsKeeper> {
+    return new SettingsKeeper(ports, await RecordBook.open(ports));
+  }
+
+  async reconcile(): Promise<Outcome> {
+    const { trial } = this.#book.record;
+    if (trial === undefined) return this.#followOrders();
+    this.#reportTrial(trial.order, describeTrial(trial));
+    await this.#runner.advance(trial);
+    if (this.#book.record.trial !== trial) return { againMs: 0 };
+    return { againMs: trial.phase === "awaitingReboot" ? undefined : trialMs };
+  }
+
+  async #followOrders(): Promise<Outcome> {
+    const { orders, isLinked } = this.#ports;
+    const judged: { readonly order: SettingsOrder; readonly verdict: Verdict }[] = [];
+    for (const order of orders()) judged.push({ order, verdict: await this.#assess(order) });
+    for (const uid of this.#held.keys()) if (!judged.some(({ order }) => order.uid === uid)) this.#held.delete(uid);
+    this.#report(judged.map(({ order, verdict }) => ({ ...idOf(order), ...verdict })));
+    const due = judged.find(({ order, verdict }) => order.hasTurn && verdict.state === "Ready");
+    if (due !== undefined && isLinked()) return { againMs: await this.#takeTurn(due.order) };
+    if (!isLinked()) {
+      for (const setter of Object.values(this.#ports.setters)) await setter.recover?.();
+      return { againMs: searchMs };
+    }
+    if (judged.some(({ verdict }) => verdict.state === "Busy")) return { againMs: soonMs };
+    return { againMs: judged.length === 0 ? undefined : laterMs };
+  }
+
+  async #assess(order: SettingsOrder): Promise<Verdict> {
+    const settings = pairWithSetters(order.settings, this.#ports.setters);
+    const outcome = this.#outcomeOf(order);
+    const isAsked = outcome?.attempt !== order.attempt;
+    if (outcome?.result === "goneBack" && !isAsked) return { state: "GoneBack", ...outcome.failure };
+    if (outcome?.result === "kept") {
+      const verdict = await this.#readBack(settings);
+      // An attempt that was meant for other boards must not undo a later change by hand.
+      if (isAsked && verdict.state !== "Changed") await this.#book.conclude({ ...outcome, attempt: order.attempt });
+      if (!isAsked || verdict.state !== "Changed") return verdict;
+    }
+    for (const { setter, value } of settings) {
+      const obstacle = await setter.findObstacle(value).catch(messageOf);
+      if (obstacle !== undefined) return { state: "Unable", message: toOneLine(obstacle, 400) };
+    }
+    const busy = await this.#askContainers(order, order.hasTurn ? "given" : "none");
+    if (busy !== undefined) return { state: "Busy", message: `a container says "not now": ${busy}` };
+    if (outcome?.result !== "deferred") return { state: "Ready" };
+    return { state: "Ready", message: "it tries again, because the old settings reached no voter either" };
+  }
+
+  async #readBack(settings: readonly NamedSetting[]): Promise<Verdict> {
+    let reserve: string | undefined;
+    for (const { setter, value } of settings) {
+      const difference = await setter.findDifference(value).catch(messageOf);
+      if (difference !== undefined)
+        return { state: "Changed", message: `${toOneLine(difference, 400)}; a higher spec.attempt sets it again` };
+      reserve ??= await setter.tend?.(this.#ports.isLinked());
+    }
+    return reserve === undefined ? { state: "Applied" } : { state: "Prepared", message: reserve };
+  }
+
+  /** Returns the time until the next pass. */
+  async #takeTurn(order: SettingsOrder): Promise<number> {
+    const { passwordsOf, reachVoter, orders } = this.#ports;
+    const passwords = order.settings.wifi === undefined ? [] : passwordsOf(order.uid);
+    if (passwords === undefined) return soonMs;
+    const earlier = this.#outcomeOf(order);
+    const outcome = earlier?.attempt === order.attempt ? earlier : undefined;
+    const all = await this.#planChanges(order, passwords, outcome).catch(refusalOf);
+    if ("reason" in all || all.length === 0) {
+      const result = "reason" in all ? ({ result: "goneBack", failure: all } as const) : ({ result: "kept" } as const);
+      await this.#book.conclude({ ...idOf(order), ...result });
+      return 0;
+    }
+    // A reboot may be hours away, and would end the trial of the others. So they go first.
+    const first = all.filter(({ setter }) => setter.effect !== "reboot");
+    const changes = first.length > 0 ? first : all;
+    const interrupts = changes.some(({ setter }) => setter.effect === "link" || setter.effect === "restart");
+    if (interrupts && (await this.#askContainers(order, "due")) !== undefined) return 0;
+    // The leader must know of the trial before the board can vanish in it.
+    this.#reportTrial(order, { state: "OnTrial" });
+    if (!(await reachVoter())) return soonMs;
+    if (orders().some(({ uid, version, hasTurn }) => uid === order.uid && version === order.version && hasTurn)) {
+      const hasSequel = changes.length < all.length;
+      await this.#runner.begin({ order, passwords, changes, hasSequel, outages: outcome?.outages ?? 0 });
+    }
+    return 0;
+  }
+
+  async #planChanges(order: SettingsOrder, passwords: Passwords, outcome: TrialOutcome | undefined) {
+    const changes: PlannedChange[] = [];
+    for (const setting of pairWithSetters(order.settings, this.#ports.setters)) {
+      if (outcome?.result === "partlyKept" && setting.setter.effect !== "reboot") continue;
+      const change = await setting.setter.plan(setting.value, passwords);
+      if (change !== undefined) changes.push({ ...setting, change });
+    }
+    return changes;
+  }
+
+  #askContainers({ uid, version, attempt }: SettingsOrder, turn: "none" | "given" | "due") {
+    const held = this.#held.get(uid) ?? new HeldRestart(this.#ports.openRestartQuestion, "settings");
+    this.#held.set(uid, held);
+    return held.check({ round: `${uid}/${version}/${attempt}`, turn });
+  }
+
+  #outcomeOf({ uid, version }: SettingsOrder): TrialOutcome | undefined {
+    return this.#book.record.outcomes.find((outcome) => outcome.uid === uid && outcome.version === version);
+  }
+
+  /** The other orders keep their last answers, or wait for the end of the trial. */
+  #reportTrial(tried: Trial["order"], verdict: Verdict): void {
+    const others = this.#ports.orders().filter(({ uid, version }) => uid !== tried.uid || version !== tried.version);
+    const answerFor = (order: SettingsOrder): SettingsAnswer => {
+      const outcome = this.#outcomeOf(order);
+      const last = this.#answers.find(({ uid, version }) => uid === order.uid && version === order.version);
+      if (last !== undefined && last.state !== "Ready") return last;
+      if (outcome?.result === "kept") return { ...idOf(outcome), state: "Applied" };
+      if (outcome?.result === "goneBack") return { ...idOf(outcome), state: "GoneBack", ...outcome.failure };
+      return { ...idOf(order), state: "Busy", message: "it is trying another change" };
+    };
+    this.#report([{ ...idOf(tried), ...verdict }, ...others.map(answerFor)]);
+  }
+
+  #report(answers: readonly SettingsAnswer[]): void {
+    const { secrets } = this.#book.record;
+    this.#answers = answers;
+    this.#ports.report({ answers: [...answers], ...(secrets.length > 0 && { secrets }) });
+  }
+}
+
+function describeTrial({ phase, bootId, failure }: Trial): Verdict {
+  if (phase === "awaitingReboot") return { state: "AwaitingReboot", bootID: bootId };
+  return { state: "OnTrial", ...(failure && { message: `it is going back: ${failure.message}` }) };
+}

@@ -1,0 +1,99 @@
+/** Gives the boards their turns for BoardSettings. All state is in the statuses and the Nodes, so any leader can continue. */
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { secretResource } from "../../../api/kinds/secret.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import { done, type Outcome } from "../../../client/controller.ts";
+import { defineController, watch } from "../../../client/define-controller.ts";
+import type { ControllerExtension, LeaderContext } from "../../../controllers/controller-extension.ts";
+import { StatusWriter } from "../../../controllers/status-writer.ts";
+import { Stopwatches } from "../../../lib/stopwatches.ts";
+import { rolloutPolicyResource } from "../../rollouts/contract/rollout-policy.ts";
+import type { Voter } from "../../upgrades/contract/fleet-state.ts";
+import { rebootResource } from "../../upgrades/contract/reboot.ts";
+import { listRebootingBoards, listUpgradingBoards } from "../../upgrades/contract/restarting-boards.ts";
+import { upgradeResource } from "../../upgrades/contract/upgrade.ts";
+import { boardSettingsResource } from "../contract/board-settings.ts";
+import { listBoardsIn } from "../contract/board-settings-status.ts";
+import { settingsAnnotation } from "../contract/order.ts";
+import { passwordNamespace } from "../contract/settings.ts";
+import { isConnected } from "./judge-board.ts";
+import { planSettings } from "./plan.ts";
+import { planReboots, rebootName } from "./plan-reboots.ts";
+
+/** Polling interval: no event signals the end of a stage's wait, or that a voter has caught up. */
+const recheckMs = 2_000;
+/** Batching delay, so that one write covers the answers of many boards. */
+const gatherMs = 300;
+const key = "all";
+
+export function boardSettingsLeader(context: LeaderContext, listVoters: () => readonly Voter[]): ControllerExtension {
+  const { client, informers, clock } = context;
+  const settings = informers.for(boardSettingsResource);
+  const nodes = informers.for(nodeResource);
+  const secrets = informers.for(secretResource);
+  const policies = informers.for(rolloutPolicyResource);
+  const upgrades = informers.for(upgradeResource);
+  const reboots = informers.for(rebootResource);
+  const statusWriter = new StatusWriter(context, boardSettingsResource);
+  const stopwatches = new Stopwatches();
+
+  async function reconcile(_key: string, signal: AbortSignal): Promise<Outcome> {
+    const objects = settings.cache
+      .list()
+      .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+      .sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1));
+    const boards = new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node]));
+    const states = Array.from(
+      boards,
+      ([name, node]) => [name, `${isConnected(node)} ${node.metadata.annotations?.[settingsAnnotation]}`] as const,
+    );
+    const plans = planSettings({
+      objects,
+      nodes: boards,
+      voters: listVoters(),
+      findSecret: (name) => secrets.cache.get(`${passwordNamespace}/${name}`),
+      findPolicy: (name) => policies.cache.get(name),
+      restarting: [...listUpgradingBoards(upgrades.cache.list()), ...listRebootingBoards(reboots.cache.list())],
+      explainReboot(board) {
+        const status = reboots.cache.get(rebootName(board))?.status;
+        return status?.boards?.[0]?.message ?? status?.message;
+      },
+      steadyMs: stopwatches.update(states, clock.monotonicMs()),
+      timeMs: context.timeMs(),
+      zones: context.timeZones,
+      now: formatTime(clock.now()),
+    });
+    for (const { object, status } of plans) await statusWriter.write(object, status, undefined, signal);
+    const { create, remove } = planReboots(objects, nodes.cache.values(), reboots.cache.list());
+    for (const reboot of remove) await client.remove(rebootResource, reboot, {}, signal);
+    for (const reboot of create) {
+      const created = await client.create(rebootResource, reboot, signal);
+      await reboots.whenCaughtUp(created.metadata.resourceVersion, signal);
+    }
+    const isActive = plans.some(({ status }) => status.phase === "Running" || status.turns !== undefined);
+    return isActive ? { kind: "after", delayMs: recheckMs } : done;
+  }
+
+  const keysIfInUse = () => (settings.cache.size > 0 ? [key] : []);
+  const controller = defineController(context, {
+    name: "board-settings",
+    watches: [
+      watch(settings, () => [key]),
+      watch(nodes, keysIfInUse, gatherMs),
+      watch(secrets, ({ object }) => (object.metadata.namespace === passwordNamespace ? keysIfInUse() : [])),
+      watch(policies, keysIfInUse),
+      watch(reboots, keysIfInUse, gatherMs),
+    ],
+    reconcile,
+  });
+  return { controllers: [controller] };
+}
+
+/** Returns a function that tells whether a board may be trying a change. One that awaits a reboot has not begun. */
+export function createTrialCheck({ informers }: LeaderContext): (board: string) => boolean {
+  const { cache } = informers.for(boardSettingsResource);
+  return (board) =>
+    cache
+      .list()
+      .some(({ status }) => status.turns?.includes(board) && !listBoardsIn(status, "AwaitingReboot").includes(board));
+}

@@ -1,0 +1,58 @@
+/** Finds the passwords of a BoardSettings, and names its version. Pure. */
+import type { Secret } from "../../../api/kinds/secret.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
+import { UnreadableTextError } from "../../../lib/text-of-bytes.ts";
+import { utf8Length } from "../../../lib/utf8-length.ts";
+import { readSecretText } from "../../monitoring/contract/destination.ts";
+import type { BoardSettingsSpec } from "../contract/board-settings.ts";
+import type { Passwords } from "../contract/order.ts";
+import {
+  defaultPasswordKey,
+  hasControlCharacter,
+  listSecretNames,
+  passwordNamespace,
+  pickSettings,
+} from "../contract/settings.ts";
+
+export type FindSecret = (name: string) => Secret | undefined;
+
+export type ResolvedSettings =
+  | { readonly version: string; readonly passwords: Passwords; readonly obstacle?: undefined }
+  | { readonly version?: undefined; readonly obstacle: string };
+
+type ReadPassword = { readonly password: string | null } | { readonly obstacle: string };
+
+/** The version has the Secrets' revisions: a hash of their values would let its readers guess a password. */
+export function resolveSettings(spec: BoardSettingsSpec, findSecret: FindSecret): ResolvedSettings {
+  const passwords: (string | null)[] = [];
+  for (const { secretName, secretKey = defaultPasswordKey } of spec.wifi ?? []) {
+    const read = secretName === undefined ? { password: null } : readPassword(secretName, secretKey, findSecret);
+    if ("obstacle" in read) return read;
+    passwords.push(read.password);
+  }
+  const revisions = listSecretNames(spec).map((name) => findSecret(name)?.metadata.resourceVersion);
+  return { version: contentVersion([pickSettings(spec), revisions]), passwords };
+}
+
+function readPassword(name: string, key: string, findSecret: FindSecret): ReadPassword {
+  const secret = findSecret(name);
+  const place = `the Secret ${passwordNamespace}/${name}`;
+  if (secret === undefined) return { obstacle: `${place} does not exist: create it` };
+  try {
+    const password = readSecretText(secret, key);
+    if (password === undefined)
+      return { obstacle: `${place} has no key ${key}, or an empty one: put the password there` };
+    const fault = findPasswordFault(password);
+    return fault === undefined ? { password } : { obstacle: `the key ${key} of ${place} ${fault}` };
+  } catch (error) {
+    if (!(error instanceof UnreadableTextError)) throw error;
+    return { obstacle: `the key ${key} of ${place} is not UTF-8: save the password as UTF-8` };
+  }
+}
+
+function findPasswordFault(password: string): string | undefined {
+  if (hasControlCharacter(password)) return "has several lines or a control character: keep only the password";
+  const bytes = utf8Length(password);
+  const isValid = (bytes >= 8 && bytes <= 63) || /^[\da-f]{64}$/i.test(password);
+  return isValid ? undefined : "is no Wi-Fi password: that has 8 to 63 characters";
+}
