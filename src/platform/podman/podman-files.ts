@@ -97,6 +97,15 @@ OOMScoreAdjust=-500
 OOMPolicy=continue
 `;
 
+/**
+ * With AppArmor 4, crun stacks its own profile on that of a container that may gain no privileges. Podman's profile then takes
+ * the container's own processes for strangers. It cannot be changed, but includes this file when Podman loads it after a boot.
+ */
+const stackedProfileRules = `# Lets the processes of a container without new privileges signal and see each other. Written by Bramble.
+signal peer=@{profile_name}//&crun,
+ptrace (read) peer=@{profile_name}//&crun,
+`;
+
 interface PodmanFile {
   readonly path: string;
   readonly text: string;
@@ -117,4 +126,5 @@ export const podmanFiles: readonly PodmanFile[] = [
     path: "/etc/containers/containers.conf.d/50-bramble.conf",
     text: `# So that Bramble notices when the podman command stops or removes a container.\n[engine]\nevents_logger = "file"\n`,
   },
+  { path: "/etc/apparmor.d/abstractions/base.d/bramble-podman", text: stackedProfileRules },
 ];
