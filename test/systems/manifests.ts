@@ -101,3 +101,32 @@ spec:
   containers:
     - {name: greedy, ${image}, command: [sh, -c, "busybox dd if=/dev/zero bs=${mebibytes}M count=1 | sleep 86400"]}
 `;
+
+/** Prints its AppArmor profile, the program of a child, and that child's status after a signal: 143 if it arrived. */
+export const hardened = (system: System) => `apiVersion: v1
+kind: Pod
+metadata: {name: hardened-${system.name}}
+spec:
+  ${on(system)}
+  ${stays}
+  restartPolicy: Never
+  containers:
+    - {name: hardened, ${image}, securityContext: {allowPrivilegeEscalation: false},
+       command: [sh, -c, "cat /proc/self/attr/current; sleep 20 & sleep 2; busybox readlink /proc/$!/exe; kill $!; wait $! 2>/dev/null; echo status $?"]}
+`;
+
+/** Gives the system's web pod an address of the LAN, for which only its own board answers. */
+export const lanService = ({ name }: System, address: string) => `apiVersion: v1
+kind: ConfigMap
+metadata: {name: load-balancer, namespace: kube-system}
+data: {addresses: ${address}-${address}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: lan}
+spec:
+  type: LoadBalancer
+  externalTrafficPolicy: Local
+  selector: {app: web, board: ${name}}
+  ports: [{port: 80, targetPort: 8080}]
+`;

@@ -19,9 +19,7 @@ const shelfPackages =
   "apparmor iproute2 wireguard-tools nftables conntrack iptables procps unbound iputils-arping haproxy";
 const shelf = "/srv/debian";
 const unusedFiles = ["doc", "man", "info", "locale"].map((name) => `/usr/share/${name}/*`);
-const unusedDrivers = "sound drivers/gpu drivers/media drivers/iio drivers/net/wireless drivers/net/ethernet".split(
-  " ",
-);
+const unusedDrivers = "sound drivers/gpu drivers/media drivers/iio drivers/net/ethernet".split(" ");
 /** They would only keep the emulator busy. */
 const maskedUnits = ["apt-daily.timer", "apt-daily-upgrade.timer", "dpkg-db-backup.timer", "serial-getty@.service"];
 

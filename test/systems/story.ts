@@ -2,7 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { expect } from "vitest";
 import { eventually, type Fleet, timeoutSeconds } from "./fleet.ts";
-import { greedy, guest, lateService, limited, nodePortOf, site, web, webOnlyPolicy } from "./manifests.ts";
+import { greedy, guest, hardened, lateService, limited, nodePortOf, site, web, webOnlyPolicy } from "./manifests.ts";
+import type { System } from "./systems.ts";
 import type { Board } from "./virtual-machine.ts";
 
 const install = ({ engine }: Board) =>
@@ -43,6 +44,9 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
       await eventually(() => fleet.kubectl(`get pod guest-${name}`), /1\/1 +Running/);
       await eventually(() => fleet.inPod(`guest-${name}`, `echo ${name} >/notes/board && cat /notes/board`), name);
     }),
+
+  "lets a pod without new privileges signal its own processes": (fleet) =>
+    onEach(fleet, (board) => expectOwnSignals(fleet, board)),
 
   "reaches Services by name and by node port": expectServices,
 
@@ -142,6 +146,12 @@ export const story: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = 
       expect(await ask(fleet, `get pod guest-${board.name}`)).toContain("Running");
     }),
 };
+
+export async function expectOwnSignals(fleet: Fleet, system: System): Promise<void> {
+  await apply(fleet, hardened(system));
+  const printed = await eventually(() => fleet.kubectl(`logs hardened-${system.name}`), "status");
+  expect(printed).toMatch(/^(containers|docker)-default.*\n.*\/busybox\nstatus 143\n$/);
+}
 
 async function onEach({ boards }: Fleet, check: (board: Board) => Promise<unknown>): Promise<void> {
   await Promise.all(boards.map(check));

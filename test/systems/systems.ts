@@ -12,6 +12,7 @@ export interface System {
   readonly packages: readonly string[];
   /** False boots it with `cgroup_disable=memory`, as Raspberry Pi OS does. */
   readonly hasMemoryCgroup: boolean;
+  readonly kernelOptions?: readonly string[];
   readonly hasUfw: boolean;
   readonly engine: EngineName;
   readonly imageStore: "classic" | "containerd";
@@ -19,7 +20,7 @@ export interface System {
   readonly files?: Readonly<Record<string, string>>;
 }
 
-const plain = {
+export const plain = {
   architecture: "amd64",
   packages: [],
   hasMemoryCgroup: true,
@@ -60,10 +61,12 @@ const fleets: readonly FleetSystems[] = [
   [{ ...plain, name: "debian-13-podman", suite: "trixie", host: 23, engine: "podman" }],
 ];
 
-const boardTools = "iproute2 wireguard-tools nftables conntrack iptables procps unbound iputils-arping".split(" ");
+export const boardTools = "iproute2 wireguard-tools nftables conntrack iptables procps unbound iputils-arping".split(
+  " ",
+);
 
 /** An empty file masks a unit or a generator. These would only keep the emulator busy. */
-const idleUnits = {
+export const idleUnits = {
   "etc/systemd/system/unbound.service": "",
   "etc/systemd/system/unbound-resolvconf.service": "",
   "etc/systemd/system-generators/systemd-ssh-generator": "",

@@ -48,9 +48,13 @@ export interface Board extends System {
   run(line: string): Promise<string>;
 }
 
-export function boardOn(lan: string, system: System, { key }: PreparedSystem): Board {
-  const address = addressOf(system);
-  const ssh = ["ssh", "-F", "none", "-i", key, ...sshOptions.split(" ").map((option) => `-o${option}`)];
+/** The arguments with which ssh logs in, without the user's own settings and known hosts. */
+export function sshArguments({ key }: PreparedSystem): readonly string[] {
+  return ["-F", "none", "-i", key, ...sshOptions.split(" ").map((option) => `-o${option}`)];
+}
+
+export function boardOn(lan: string, system: System, prepared: PreparedSystem, address = addressOf(system)): Board {
+  const ssh = ["ssh", ...sshArguments(prepared)];
   return {
     ...system,
     address,
@@ -63,9 +67,11 @@ export interface MachineFiles extends PreparedSystem {
   readonly releaseDisk: string;
   /** Where the system's console is written to. */
   readonly consoleLog: string;
+  /** A copy of `disk` to boot instead, which keeps its changes when the machine is switched off. */
+  readonly ownDisk?: string;
 }
 
-/** Switches a machine on, and returns the function that switches it off. Its disk's changes last until then. */
+/** Switches a machine on, and returns the function that cuts its power. */
 export async function startMachine(
   lan: string,
   system: System,
@@ -74,7 +80,9 @@ export async function startMachine(
 ): Promise<() => Promise<void>> {
   const { program, type, emulatedCpu, console } = machines[system.architecture];
   const processor = (await hasKvm(system, files)) ? "-accel kvm -cpu host" : `-accel tcg -cpu ${emulatedCpu}`;
-  const kernelLine = `console=${console} ${kernelOptions}${system.hasMemoryCgroup ? "" : " cgroup_disable=memory"}`;
+  const memoryOption = system.hasMemoryCgroup ? [] : ["cgroup_disable=memory"];
+  const kernelLine = [`console=${console}`, kernelOptions, ...memoryOption, ...(system.kernelOptions ?? [])].join(" ");
+  const disk = files.ownDisk ?? `${files.disk},snapshot=on`;
   const log = openSync(files.consoleLog, "w");
   const child = spawn(
     "setpriv",
@@ -82,7 +90,7 @@ export async function startMachine(
       ...["--pdeathsig=KILL", "nsenter", `--net=/run/netns/${lan}`, program],
       ...`-machine ${type} ${processor} -m 1024 -nodefaults -display none -serial stdio`.split(" "),
       ...["-kernel", files.kernel, "-initrd", files.initrd, "-append", kernelLine],
-      ...["-drive", `file=${files.disk},if=virtio,format=raw,snapshot=on`],
+      ...["-drive", `file=${disk},if=virtio,format=raw`],
       ...["-drive", `file=${files.releaseDisk},if=virtio,format=raw,readonly=on`],
       ...["-netdev", `tap,id=lan,ifname=port${system.host},script=no,downscript=no`],
       ...["-device", `virtio-net-pci,netdev=lan,romfile=,mac=02:b0:00:00:fd:${system.host}`],
