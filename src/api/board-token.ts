@@ -8,9 +8,12 @@ export const tokenNamespace = "kube-system";
 export const tokenSecretType = "bootstrap.kubernetes.io/token";
 
 export interface TokenTerms {
-  readonly expiresMs: number;
+  /** Undefined for a token that lasts until it is deleted. */
+  readonly expiresMs: number | undefined;
   /** Whether the board may become a voter. */
   readonly voter: boolean;
+  /** Whether the board may only ask. Such a token lacks the other usages, so voters of earlier releases refuse it. */
+  readonly approval?: boolean;
   readonly description: string;
 }
 
@@ -18,13 +21,14 @@ export function tokenSecretName(id: string): string {
   return `bootstrap-token-${id}`;
 }
 
-export function tokenSecret({ id, secret }: TokenCredential, { expiresMs, voter, description }: TokenTerms): Secret {
+export function tokenSecret({ id, secret }: TokenCredential, terms: TokenTerms): Secret {
+  const { expiresMs, voter, approval, description } = terms;
+  const usages = approval ? ["approval"] : ["board", ...(voter ? ["voter"] : [])];
   const data = {
     "token-id": id,
     "token-secret": secret,
-    expiration: formatTime(expiresMs),
-    "usage-bramble-board": "true",
-    ...(voter ? { "usage-bramble-voter": "true" } : {}),
+    ...(expiresMs === undefined ? {} : { expiration: formatTime(expiresMs) }),
+    ...Object.fromEntries(usages.map((usage) => [`usage-bramble-${usage}`, "true"])),
     ...(description === "" ? {} : { description }),
   };
   return {

@@ -14,6 +14,7 @@ import {
   type NewBoard,
 } from "./cli-actions.ts";
 import type { CliExtension } from "./command-set.ts";
+import { joinPatiently } from "./join-patiently.ts";
 import {
   durationParser,
   nameParser,
@@ -56,6 +57,7 @@ interface JoinFlags extends BoardFlags {
   readonly voter: boolean;
   readonly voterOnly: boolean;
   readonly ifNew: boolean;
+  readonly wait: boolean;
   readonly label?: Readonly<Record<string, string>>;
 }
 
@@ -173,17 +175,20 @@ function addJoinCommand(program: Command, actions: CliActions, io: CliContext): 
     )
     .option("--if-new", "do nothing if the data directory has a fleet already", false)
     .option("--label <key=value>", "a label for the new board; may be repeated", parseLabelOption)
+    .option("--no-wait", "with a token for approval: ask once, and end even if the board is not approved yet")
     .action(async (server: string, flags: JoinFlags) => {
       const { dataDir, token, voterOnly, label: labels } = flags;
       if (flags.ifNew && (await actions.hasFleet(dataDir))) return io.out(`${dataDir} has a fleet already.\n`);
-      const board = await actions.join({
+      const options = {
         ...toBoardOptions(flags),
         server,
         token,
         voter: flags.voter || voterOnly,
         ...(voterOnly && { voterOnly }),
         ...(labels !== undefined && { labels }),
-      });
+      };
+      const board = await joinPatiently(() => actions.join(options), flags.wait, io);
+      if (board === undefined) return;
       if (board.voterCount !== undefined) warnOfVoterCount(board.voterCount, io);
       if (board.unsavedProxy !== undefined) {
         io.err(

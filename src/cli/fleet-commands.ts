@@ -8,7 +8,7 @@ import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.t
 import type { CliExtension } from "./command-set.ts";
 import { listDevices, revokeDevice, showDashboard } from "./dashboard-command.ts";
 import { rotateEncryption, showEncryption } from "./encryption-commands.ts";
-import { showBoardLosses } from "./list-losses.ts";
+import { showBoardLosses, showLostLabels } from "./list-losses.ts";
 import type { Flags } from "./objects/object-options.ts";
 import { durationParser, nameParser, parseVoterName } from "./option-values.ts";
 import { formatOption, type OutputFormat } from "./output.ts";
@@ -33,6 +33,7 @@ interface OutputFlags extends AdministratorFiles {
 interface CreateTokenFlags extends AdministratorFiles {
   readonly ttl: number;
   readonly voter: boolean;
+  readonly approval: boolean;
   readonly description: string;
 }
 
@@ -42,14 +43,26 @@ export const ttlOption = (usualMs: number) =>
     .argParser(ttlValue)
     .default(usualMs, `${usualMs / 3_600_000}h`);
 
+export const approvalOption = () =>
+  new Option("--approval", "boards may only ask to join; without --ttl, the token lasts until it is deleted").default(
+    false,
+  );
+
+/** The life of a new token in milliseconds, for a command with `ttlOption` and `approvalOption`; undefined for no end. */
+export function chooseTokenLife(command: Command): number | undefined {
+  const { approval, ttl } = command.opts<Pick<CreateTokenFlags, "approval" | "ttl">>();
+  return approval && command.getOptionValueSource("ttl") === "default" ? undefined : ttl;
+}
+
 export function addTokenCommands(program: Command, actions: CliActions, io: CliContext): void {
   const token = program.command("token").description("create and revoke the tokens with which boards join");
   addConnectionOptions(token.command("create").description("create a token, and print the command that uses it"))
     .addOption(ttlOption(lifetimes.joinToken.lifeMs))
     .option("--voter", "allow boards to join as voters", false)
+    .addOption(approvalOption().conflicts("voter"))
     .option("--description <text>", "text that `bramble token list` shows with the token", "")
-    .action(async (flags: CreateTokenFlags) => {
-      await createToken(await actions.connect(flags), { ...flags, ttlMs: flags.ttl }, io);
+    .action(async (flags: CreateTokenFlags, command: Command) => {
+      await createToken(await actions.connect(flags), { ...flags, ttlMs: chooseTokenLife(command) }, io);
     });
   addConnectionOptions(token.command("list").description("show the tokens, without their secrets")).action(
     async (flags: AdministratorFiles) => listTokens(await actions.connect(flags), io),
@@ -100,13 +113,18 @@ export function addBoardsCommands(
   for (const { commands } of extensions) commands?.underBoards?.(boards);
   const steps = extensions.flatMap(({ beforeBoardRemoval }) => beforeBoardRemoval ?? []);
   const remove = addConnectionOptions(
-    boards.command("remove").description("remove a board for good: it is cut off, and its certificate is refused"),
+    boards
+      .command("remove")
+      .description(
+        "remove a board for good, with its labels; to keep them for a new board, see --replaces of add and approve",
+      ),
   ).argument("<node>", "the board's name", parseVoterName);
   for (const { option } of steps) if (option !== undefined) remove.addOption(option);
   remove.addOption(formatOption()).action(async (node: string, flags: OutputFlags & Flags) => {
     const fleet = await actions.connect(flags);
     for (const step of steps) await step.run({ fleet, board: node }, flags);
     await showBoardLosses(fleet, node, io);
+    await showLostLabels(fleet, node, io);
     const remaining = await removeBoard(fleet, node, flags.output, io);
     if (remaining.wasVoter && !flags["stolen"]) {
       io.err(

@@ -1,6 +1,9 @@
 /** Shows the data that exists only on a board, before a command erases it or removes the board. */
 
 import { ApiError } from "../api/api-error.ts";
+import { isSystemLabel } from "../api/board-labels.ts";
+import { nodeResource } from "../api/kinds/node.ts";
+import { ApiClient } from "../client/api-client.ts";
 import { successBody } from "../client/reply.ts";
 import { messageOf } from "../lib/errors.ts";
 import { type Loss, listLosses } from "../protocol/telemetry/data-losses.ts";
@@ -37,6 +40,16 @@ export async function showBoardLosses({ api }: FleetConnection, board: string, i
     if (thrown instanceof ApiError && thrown.reason === "NotFound") return;
     io.err(`Warning: cannot list the data that exists only on ${board}: ${messageOf(thrown)}\n`);
   }
+}
+
+/** Names the labels that go with a board, so that they can be given again. A failure must not keep the board. */
+export async function showLostLabels({ api }: FleetConnection, board: string, io: CliContext): Promise<void> {
+  const node = await new ApiClient(api).find(nodeResource, { name: board }).catch(() => undefined);
+  const labels = Object.entries(node?.metadata.labels ?? {}).filter(([key]) => !isSystemLabel(key));
+  if (labels.length === 0) return;
+  const list = labels.map((pair) => pair.join("=")).join(" ");
+  io.err(`The labels of ${board} go with it: ${list}\n`);
+  io.err("A board that is replaced instead, with --replaces of `boards add` or `boards approve`, keeps its labels.\n");
 }
 
 function formatLosses(losses: readonly Loss[]): string {

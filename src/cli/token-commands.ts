@@ -1,48 +1,83 @@
 /** `bramble token`: the tokens with which boards join, stored as Secrets in the fleet. */
 
 import { tokenNamespace, tokenSecret } from "../api/board-token.ts";
+import { nodeResource } from "../api/kinds/node.ts";
+import { serverNamesAnnotation } from "../api/mesh-annotations.ts";
 import { collectionPath } from "../api/resource-path.ts";
+import { voterLabel } from "../api/rules/voter-roles.ts";
+import { ApiClient } from "../client/api-client.ts";
 import { createSender, successBody } from "../client/reply.ts";
+import { hostOf, parseEndpoint, portOf } from "../lib/endpoint.ts";
 import { UsageError } from "../lib/errors.ts";
+import { parseAddress } from "../lib/ipv4.ts";
 import { formatJoinToken, newTokenCredential } from "../lib/join-token.ts";
 import { fetchTokens, removeToken } from "../protocol/access/join-tokens.ts";
+import { waitingListPath } from "../protocol/waiting-boards.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 
 export interface CreateTokenOptions {
-  readonly ttlMs: number;
+  /** Undefined for a token that lasts until it is deleted. */
+  readonly ttlMs: number | undefined;
   readonly voter: boolean;
+  readonly approval?: boolean;
   readonly description: string;
 }
 
 const secrets = { group: "", version: "v1", plural: "secrets" };
 
+/** Sends a request about the waiting list. Throws `UsageError` if the voter's release has none. */
+export async function postToWaitingList({ api }: FleetConnection, path: string, body: object): Promise<unknown> {
+  const reply = await api.request({ method: "POST", path, body });
+  if (reply.status === 404) throw new UsageError("this voter's release has no waiting list: upgrade the fleet first");
+  return successBody(reply);
+}
+
 /** Stores a new token in the fleet, and returns its text. */
 export async function issueToken(
-  { api, caSha256 }: FleetConnection,
-  { ttlMs, voter, description }: CreateTokenOptions,
+  fleet: FleetConnection,
+  { ttlMs, voter, approval = false, description }: CreateTokenOptions,
   io: CliContext,
-): Promise<{ readonly token: string; readonly expiresMs: number }> {
+): Promise<{ readonly token: string; readonly expiresMs: number | undefined }> {
+  if (approval) await postToWaitingList(fleet, waitingListPath, {});
   const credential = newTokenCredential(io.random);
-  const expiresMs = io.nowMs() + ttlMs;
-  const body = tokenSecret(credential, { expiresMs, voter, description });
-  successBody(await api.request({ method: "POST", path: collectionPath(secrets, tokenNamespace), body }));
-  return { token: formatJoinToken({ caSha256, ...credential }), expiresMs };
+  const expiresMs = ttlMs === undefined ? undefined : io.nowMs() + ttlMs;
+  const body = tokenSecret(credential, { expiresMs, voter, approval, description });
+  successBody(await fleet.api.request({ method: "POST", path: collectionPath(secrets, tokenNamespace), body }));
+  return { token: formatJoinToken({ caSha256: fleet.caSha256, ...credential }), expiresMs };
 }
 
 /** Prints the token on the first line, for scripts, followed by instructions. */
 export async function createToken(fleet: FleetConnection, options: CreateTokenOptions, io: CliContext): Promise<void> {
   const { token, expiresMs } = await issueToken(fleet, options, io);
   const { server } = fleet;
-  const { voter } = options;
+  const { voter, approval } = options;
+  // Voters must reach each other directly.
+  const outside = voter ? undefined : await findOutsideServer(fleet);
+  const elsewhere = outside === undefined ? "" : `From another network, use ${outside} in the place of ${server}.\n`;
+  const until = `until ${expiresMs === undefined ? "you delete it" : formatUtcTime(expiresMs)}`;
+  const rights = approval
+    ? `Anyone with this token can ask to join ${until}. \`bramble boards waiting\` shows the boards that ask.`
+    : `Anyone with this token can join${voter ? ", also as a voter," : ""} ${until}.`;
   io.out(`${token}
 
 On the board that is to join, as root:
 
     bramble join ${server} --token ${token}${voter ? " --voter" : ""}
 
-Anyone with this token can join${voter ? ", also as a voter," : ""} until ${formatUtcTime(expiresMs)}.
+${elsewhere}${rights}
 `);
+}
+
+/** Returns a voter's `serverName` with its port, unless `fleet` uses a name already. It is only advice, so errors are ignored. */
+async function findOutsideServer({ api, server }: FleetConnection): Promise<string | undefined> {
+  if (parseAddress(hostOf(server)) === undefined) return undefined;
+  const voters = await new ApiClient(api).list(nodeResource, { labelSelector: voterLabel }).catch(() => undefined);
+  const names = (voters?.items ?? []).flatMap(
+    ({ metadata }) => metadata.annotations?.[serverNamesAnnotation]?.split(",") ?? [],
+  );
+  const servers = [...names, ...names.map((name) => `${name}:${portOf(server)}`)];
+  return servers.find((each) => parseEndpoint(each) !== undefined && !hostOf(each).endsWith(".local"));
 }
 
 export async function listTokens({ api }: FleetConnection, io: CliContext): Promise<void> {
@@ -51,10 +86,10 @@ export async function listTokens({ api }: FleetConnection, io: CliContext): Prom
     io.err("There are no tokens. Create one with: bramble token create\n");
     return;
   }
-  const rows = tokens.map(({ id, expiration, voter, description }) => [
+  const rows = tokens.map(({ id, expiration, voter, approval, description }) => [
     id,
     formatExpiry(expiration, io.nowMs()),
-    voter ? "boards and voters" : "boards",
+    approval ? "approval" : voter ? "boards and voters" : "boards",
     description,
   ]);
   io.out(textTable([["ID", "EXPIRES", "FOR", "DESCRIPTION"], ...rows]));

@@ -24,6 +24,9 @@ export class FieldError extends UsageError {
 /** No voter answers, or there is not a kubeconfig with which to ask one. */
 export class FleetUnreachableError extends UsageError {}
 
+/** A board has asked to join, and has no answer yet. It should ask again. */
+export class ApprovalPending extends UsageError {}
+
 /** The user has interrupted the command. */
 export class Interruption extends UsageError {}
 

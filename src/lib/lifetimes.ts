@@ -115,6 +115,12 @@ const ending = {
     how: "Ends after {lifeMs}, or `--ttl`. Boards that have joined do not need it.",
     lifeMs: dayMs,
   },
+  waitingList: {
+    what: "a token for approval, and its [waiting list](guides/adding-and-replacing-a-board.md)",
+    how: "Lasts until it is deleted, or for `--ttl`. Lists up to {boardsMax} boards, and as many denied ones. A board's new address is saved after {updateMs} at the earliest.",
+    boardsMax: 100,
+    updateMs: hourMs,
+  },
   notNow: {
     what: 'a container\'s ["not now"](guides/safe-rollouts.md#not-now)',
     how: "Delays one update, reboot or upgrade by {defaultMs}, or by `bramble.io/may-stop-limit` up to {longestMs}. If an update is called off while the container is busy, its wait still counts within {rememberedMs}.",

@@ -12,7 +12,13 @@ export const defaultTelemetryPort = defaultPorts.telemetry;
 export const nodeNamePattern = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 const csrLengthMax = 4096;
 
-const asBoard = z.object({ role: z.literal("board") });
+export const askerLengthMax = 64;
+
+const asBoard = z.object({
+  role: z.literal("board"),
+  /** With a token for approval: what the board says of itself. */
+  asker: z.object({ serial: z.string().max(askerLengthMax), model: z.string().max(askerLengthMax) }).optional(),
+});
 const asVoter = z.object({
   role: z.literal("voter"),
   voterId: z.string().regex(voterIdPattern, "must be <node>.<8 hex digits>"),
@@ -68,3 +74,30 @@ export const joinAnswerSchema = z.object({
   encryptionKeys: z.string().optional(),
 });
 export type JoinAnswer = z.infer<typeof joinAnswerSchema>;
+
+/**
+ * All that a board hears before it is admitted. `blocked`: it is approved, but its place is not free. `full`: it is not
+ * on the list. `needsNewKey`: its ID is another key's, or was that of a board which has been removed.
+ */
+export const pendingAnswerSchema = z.object({
+  pending: z.enum(["waiting", "blocked", "full", "denied", "needsNewKey"]),
+});
+export type PendingAnswer = z.infer<typeof pendingAnswerSchema>;
+
+/** The ID of a board that asks for approval, from the SHA-256 of its public key. */
+export function toBoardId(publicKeySha256: string): string {
+  return publicKeySha256.slice(0, 12);
+}
+
+/** The file in the data directory of a board that waits for approval. `boards add` reads it too. */
+export const waitingRecordFile = "waiting.json";
+export const waitingRecordSchema = z.object({
+  id: z.string(),
+  serial: z.string(),
+  /** The ID of its token. */
+  token: z.string(),
+  /** Whether the fleet's list had the board when it last asked. */
+  isListed: z.boolean(),
+  message: z.string(),
+});
+export type WaitingRecord = z.infer<typeof waitingRecordSchema>;

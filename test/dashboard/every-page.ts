@@ -23,6 +23,7 @@ import { fillNight, longName } from "./pages/history-pages.ts";
 import { fillImages, fillReceiverForm, fillReceivers, fillUpdates, imagesAnswers } from "./pages/images-pages.ts";
 import { askToDelete, fillHandbook, handbookHash } from "./pages/project-pages.ts";
 import { enterRepository, fillSources, previewMistake } from "./pages/source-pages.ts";
+import { waitingPages } from "./pages/waiting-pages.ts";
 import { sampleFleet } from "./sample-fleet.ts";
 
 export interface ListedPage {
@@ -52,6 +53,7 @@ export const everyPage: readonly ListedPage[] = [
   // Boards and access
   ...boardPages,
   ...boardSettingsPages,
+  ...waitingPages,
 
   // Applications
   { name: "applications", hash: "#/workloads", fill: fillProblems },

@@ -76,7 +76,7 @@ it("one command recovers every application that has copies or a backup, and name
   expect(said).toMatch(
     /left as they are:\n {2}home\/diary \(diary\): there is no complete copy of diary; no backup has/,
   );
-  expect(said).toContain("bramble boards remove b3 --leave-claims");
+  expect(said).toContain("bramble boards add USER@HOST --replaces b3");
   const notes: string[] = [];
   for (const app of saved) notes.push((await inPod(app, "cat /data/note")).trim());
   expect(notes).toEqual(["copied", "copied", "saved", "saved"]);

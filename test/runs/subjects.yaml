@@ -35,7 +35,8 @@ ingress:
 install:
   - test/{image,install}/**
   - test/integration/prepared-card.*
-  - test/lab/{executable,quickstart}.*
+  - test/lab/{executable,quickstart,replace-board}.*
+  - test/dashboard/waiting.*
 monitoring:
   - src/telemetry/**
   - test/{integration,lab}/{monitoring,telemetry}*

@@ -10,8 +10,8 @@ import { ownValue } from "../../lib/own-value.ts";
 const tokenSecretType = "bootstrap.kubernetes.io/token";
 export const tokenNamespace = "kube-system";
 
-/** The role in which a token lets a machine join. */
-export type JoinRole = "board" | "voter";
+/** The role in which a token lets a machine join. With `approval`, it may only ask. */
+export type JoinRole = "board" | "voter" | "approval";
 
 /** Parses a join token. Throws `ApiError` (401) if it is malformed. */
 export function parseJoinTokenOrRefuse(token: string): TokenCredential {
@@ -36,14 +36,17 @@ export function checkToken(
   const isLive = expiration === "" || (parseTime(expiration) ?? 0) > nowMs;
   if (secret?.type !== tokenSecretType || !isRight || !isLive) throw invalidTokenError();
   if (value(`usage-bramble-${role}`) === "true") return;
+  const wanted = role === "approval" ? "board for approval" : role;
   throw ApiError.forbidden(
     { group: "", plural: "secrets" },
     tokenSecretName(credential.id),
-    `this token does not admit a ${role}: make one that does with \`bramble token create\` on a voter`,
+    value("usage-bramble-approval") === "true"
+      ? "this token only lets a board ask for approval, which needs release 0.9.0 or later on it, and makes no voter"
+      : `this token does not admit a ${wanted}: make one that does with \`bramble token create\` on a voter`,
   );
 }
 
-function invalidTokenError(): ApiError {
+export function invalidTokenError(): ApiError {
   return ApiError.unauthorized(
     "the join token is wrong, expired or deleted: make a new one with `bramble token create` on a voter",
   );

@@ -15,6 +15,7 @@ import {
   type JoinAnswer,
   type JoinRequest,
   joinRequestSchema,
+  type PendingAnswer,
   type SharedBroker,
 } from "../../protocol/join-exchange.ts";
 import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
@@ -23,9 +24,26 @@ import { objectKey } from "../storage/object-key.ts";
 import { createObjectStore, type ObjectStore } from "../storage/object-store.ts";
 import { boardRecordKey, parseBoardRecord, recordOf } from "./board-record.ts";
 import type { CertificateAuthority } from "./certificate-authority.ts";
-import { checkToken, parseJoinTokenOrRefuse, tokenNamespace } from "./check-token.ts";
+import { checkToken, type JoinRole, parseJoinTokenOrRefuse, tokenNamespace } from "./check-token.ts";
 import { readVoterOnly } from "./read-voter-only.ts";
 import { addVoterUnlessRekeyed, readLastRekey } from "./rekey-fence.ts";
+
+/** A board that asks with a valid token for approval. */
+export interface Asker {
+  readonly tokenId: string;
+  readonly csrPem: string;
+  readonly words: Readonly<Record<"serial" | "model" | "address" | "name", string>>;
+  /** Signs its certificate, for the name that it was given. */
+  sign(node: string): Promise<AdmittedBoard>;
+}
+
+export interface AdmittedBoard {
+  readonly node: string;
+  readonly certificatePem: string;
+  readonly caPem: string;
+}
+
+export type AnswerAsker = (asker: Asker) => Promise<AdmittedBoard | PendingAnswer>;
 
 export interface JoinServiceOptions {
   readonly store: ReplicatedStore;
@@ -50,23 +68,48 @@ export interface JoinServiceOptions {
 
 export interface JoinService {
   /** Handles a join request's body; repeating it is harmless. Throws `ApiError` with advice in its message. */
-  join(body: unknown): Promise<JoinAnswer>;
+  join(body: unknown): Promise<JoinAnswer | PendingAnswer>;
 }
 
-export function createJoinService(options: JoinServiceOptions): JoinService {
+export function createJoinService(options: JoinServiceOptions, answerAsker?: AnswerAsker): JoinService {
   const { store, fleet, clock, log } = options;
   const objects = createObjectStore(store, clock);
+
+  async function sign(request: JoinRequest): Promise<AdmittedBoard> {
+    const authority = await options.openAuthority();
+    return { node: request.node, certificatePem: await signCsr(authority, fleet, request), caPem: authority.caPem };
+  }
+
+  async function admitAtOnce(request: JoinRequest): Promise<AdmittedBoard> {
+    const signed = await sign(request);
+    await protectVoterOnlyName(store, request);
+    await reserveNodeName(objects, request.node, signed.certificatePem);
+    return signed;
+  }
+
+  async function admit(request: JoinRequest, lastRekey: Compare): Promise<AdmittedBoard | PendingAnswer> {
+    const { token, csrPem, node: name, address } = request;
+    const asker = request.role === "board" ? request.asker : undefined;
+    const isAsking = asker !== undefined && answerAsker !== undefined;
+    await requireToken(objects, token, isAsking ? "approval" : request.role, lastRekey, epochMs(clock.now()));
+    if (!isAsking) return admitAtOnce(request);
+    return answerAsker({
+      tokenId: parseJoinTokenOrRefuse(token).id,
+      csrPem,
+      words: { ...asker, address, name },
+      sign: (node) => sign({ ...request, node }),
+    });
+  }
+
   return {
     async join(body) {
       const request = parseJoinRequest(body);
       await objects.barrier(undefined);
       const lastRekey = await readLastRekey(store.reader);
-      await requireToken(objects, request, lastRekey, epochMs(clock.now()));
-      const authority = await options.openAuthority();
-      const certificatePem = await signCsr(authority, fleet, request);
-      await protectVoterOnlyName(store, request);
-      await reserveNodeName(objects, request.node, certificatePem);
-      const { node, role, address } = request;
+      const admitted = await admit(request, lastRekey);
+      if ("pending" in admitted) return admitted;
+      const { node, certificatePem, caPem } = admitted;
+      const { role, address } = request;
       if (role === "voter") await becomeMember(store, request, `${address}:${options.brokerPort}`, lastRekey);
       log.info("board joined", { node, role, address });
       const { members } = store;
@@ -75,7 +118,7 @@ export function createJoinService(options: JoinServiceOptions): JoinService {
         node,
         podCidr: options.podCidr,
         ...(options.serviceCidr !== undefined && { serviceCidr: options.serviceCidr }),
-        caPem: authority.caPem,
+        caPem,
         certificatePem,
         ...(options.sharedBroker !== undefined && { sharedBroker: options.sharedBroker }),
         voters: members.map((member) => member.address),
@@ -100,7 +143,8 @@ function parseJoinRequest(body: unknown): JoinRequest {
 /** Checks the request's join token. Throws `ApiError`: 401 if it is invalid, 403 if it is for another role. */
 async function requireToken(
   objects: ObjectStore,
-  { token, role }: JoinRequest,
+  token: string,
+  role: JoinRole,
   lastRekey: Compare,
   nowMs: number,
 ): Promise<void> {

@@ -11,7 +11,7 @@ import { objectKey } from "../storage/object-key.ts";
 import { boardRecordKey, parseBoardRecord, publicKeySha256 } from "./board-record.ts";
 import type { JoinServiceOptions } from "./join-service.ts";
 import type { BoardCaller } from "./rejoin-service.ts";
-import { removedBoardKey } from "./removed-boards.ts";
+import { markRemoved } from "./removed-boards.ts";
 import { invitationKey } from "./voter-invitation.ts";
 
 export interface RemoveBoardOptions extends Pick<JoinServiceOptions, "store" | "clock" | "log"> {
@@ -72,12 +72,10 @@ async function revokeBoard(
   }
   // Delete the Node first: if this voter fails after the revocation, no other voter accepts the board's retry.
   if (ownsName && isStopped) await deleteNode(node);
-  const removedAt = new Date(epochMs(clock.now())).toISOString();
-  const value = JSON.stringify({ node, removedAt });
   await store.transact({
     compares: [],
     mutations: [
-      { type: "put", key: removedBoardKey(publicKeySha256), value },
+      markRemoved(publicKeySha256, node, epochMs(clock.now())),
       ...(ownsName ? [{ type: "delete" as const, key: invitationKey(node) }] : []),
     ],
   });

@@ -6,13 +6,13 @@
 import { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import { resetKeepingData } from "../../lib/reset-advice.ts";
-import type { StoreKey, StoreReader } from "../../store/types.ts";
+import type { Mutation, StoreKey, StoreReader } from "../../store/types.ts";
 import { type Following, followPrefix } from "../storage/follow-prefix.ts";
 import { publicKeySha256 } from "./board-record.ts";
 
 const removedPrefix: StoreKey = "/bramble/removed-boards/";
 
-export const removedReason = `this board was removed from the fleet: to use it again, stop bramble on it, run \`${resetKeepingData}\`, then join with a new token`;
+export const removedReason = `this board was removed from the fleet, or replaced by another: to use it again, stop bramble on it, run \`${resetKeepingData}\`, then join with a new token`;
 
 export const revokedReason =
   "this certificate was revoked: as root on a voter, make a new kubeconfig with `bramble access grant`";
@@ -35,6 +35,12 @@ export function readPeerCertificate(socket: TLSSocket): X509Certificate | undefi
 /** The store key that marks a board as removed, by the hash in its board record. */
 export function removedBoardKey(publicKeySha256: string): StoreKey {
   return `${removedPrefix}${publicKeySha256}`;
+}
+
+/** The write after which every voter refuses this key. */
+export function markRemoved(publicKeySha256: string, node: string, nowMs: number): Mutation {
+  const value = JSON.stringify({ node, removedAt: new Date(nowMs).toISOString() });
+  return { type: "put", key: removedBoardKey(publicKeySha256), value };
 }
 
 export class RemovedBoards {

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
 import type { JoinOptions } from "../../cli/cli-actions.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { ApprovalPending, UsageError } from "../../lib/errors.ts";
 import { connectAsAdministrator } from "../../platform/host/clients/administrator.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
@@ -208,11 +208,19 @@ describe("join", () => {
   ])("answers %d with one clear line and changes nothing", async (code, message, line) => {
     const fleet = await found();
     const { address } = await serve(fleet.pki, async () => [code, status(code, message)]);
-    const options = joinOptions(address, fleet.pki.caPem);
+    const options = joinOptions(address, fleet.pki.caPem, { voter: code === 403 });
     const failure = await joinFleet(options, machine).catch((error: unknown) => error);
     expect(failure).toBeInstanceOf(UsageError);
     expect(String(failure)).toMatch(line);
     expect(existsSync(options.dataDir)).toBe(false);
+  });
+
+  it("keeps asking a voter of an earlier release, which refuses a token for approval", async () => {
+    const fleet = await found();
+    const { address } = await serve(fleet.pki, async () => [403, status(403, "this token does not admit a board")]);
+    const failure = await joinFleet(joinOptions(address, fleet.pki.caPem), machine).catch((error: unknown) => error);
+    expect(failure).toBeInstanceOf(ApprovalPending);
+    expect(String(failure)).toContain("upgrade the fleet");
   });
 
   it("does not keep a certificate that is for another board's key", async () => {

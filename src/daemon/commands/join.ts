@@ -8,7 +8,7 @@ import type { LinkWay } from "../../api/link-way.ts";
 import { defaultPodCidr, type JoinOptions, type NewBoard } from "../../cli/cli-actions.ts";
 import { askInTurn } from "../../lib/ask-in-turn.ts";
 import { hostOf, portOf } from "../../lib/endpoint.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { ApprovalPending, messageOf, UsageError } from "../../lib/errors.ts";
 import { formatTokenCredential } from "../../lib/join-token.ts";
 import { parseMembers } from "../../platform/host/board-identity.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
@@ -18,39 +18,108 @@ import { configuredProxies } from "../../platform/host/proxy-environment.ts";
 import { bramble } from "../../platform/host/release.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import type { VoterNames } from "../../platform/host/voter-names.ts";
+import { readWaitingRecord, removeWaitingFiles } from "../../platform/host/waiting-record.ts";
 import { fetchServerCa } from "../../platform/pki/authority-of-server.ts";
 import { createKeyAndCsr, isCertificateOf } from "../../platform/pki/board-key.ts";
-import { type JoinAnswer, type JoinRequest, joinAnswerSchema, joinPath } from "../../protocol/join-exchange.ts";
+import {
+  type JoinAnswer,
+  type JoinRequest,
+  joinAnswerSchema,
+  joinPath,
+  type PendingAnswer,
+  pendingAnswerSchema,
+} from "../../protocol/join-exchange.ts";
+import type { VoterId } from "../../replication/ports.ts";
 import { hasKeptData } from "./kept-data.ts";
 import { describeBoard, type Machine, newVoterId, thisMachine } from "./new-board.ts";
 
-/** Joins the fleet. On failure, throws `UsageError` and leaves this board unchanged. */
+/** The fleet's answer, with the way that it came and the key that it certifies. */
+interface Admission {
+  readonly answer: JoinAnswer;
+  readonly way: LinkWay;
+  readonly caPem: string;
+  readonly keyPem: string;
+}
+
+/**
+ * Joins the fleet. On failure, throws `UsageError` and leaves this board unchanged. With a token for approval, it throws
+ * `ApprovalPending` until the board is approved, and keeps the board's key for the next call.
+ */
 export async function joinFleet(options: JoinOptions, machine: Machine = thisMachine): Promise<NewBoard> {
-  const { server, token, voter, dataDir, ports, labels } = options;
+  const { token, voter, dataDir } = options;
   const directory = new FleetDirectory(dataDir);
   await directory.requireEmpty();
+  const isWaiting = !voter && (await readWaitingRecord(dataDir))?.token === token.id;
   // Checked first: otherwise the fleet would reserve the name for a board that could not store its key.
-  await directory.requireWritable();
-  const { node, address } = describeBoard(options, machine);
+  if (!isWaiting) await directory.requireWritable();
+  const { node, address } = isWaiting ? describeWaitingBoard(options, machine) : describeBoard(options, machine);
+  const voterId = voter ? newVoterId(node) : undefined;
+  const send = (request: JoinRequest, keyPem: string) => sendRequest(options, request, keyPem);
 
+  if (!isWaiting) {
+    const { keyPem, csrPem } = await createKeyAndCsr(node);
+    const role = voterId === undefined ? ({ role: "board" } as const) : ({ role: "voter", voterId } as const);
+    const request: JoinRequest = { token: formatTokenCredential(token), node, csrPem, address, ...role };
+    const admission = await send(request, keyPem).catch((error: unknown) => {
+      // Only a token for approval is valid, and yet admits no board.
+      const isForbidden = error instanceof UsageError && error.cause instanceof ApiError && error.cause.code === 403;
+      if (voter || !isForbidden) throw error;
+    });
+    if (admission !== undefined && "answer" in admission)
+      return becomeMember(options, admission, { node, address, voterId, labels: options.labels });
+  }
+  const { askForApproval } = await import("./ask-for-approval.ts");
+  const admission = await askForApproval<Admission>(options, { node, address }, send);
+  // The approval has named the board, and given it its labels.
+  return becomeMember(options, admission, { node: admission.answer.node, address });
+}
+
+/** A board that waits outlasts a time without an address. */
+function describeWaitingBoard(options: JoinOptions, machine: Machine) {
+  try {
+    return describeBoard(options, machine);
+  } catch (error) {
+    throw new ApprovalPending(`This board cannot ask for approval, and keeps trying: ${messageOf(error)}`);
+  }
+}
+
+async function sendRequest(
+  options: JoinOptions,
+  body: JoinRequest,
+  keyPem: string,
+): Promise<Admission | PendingAnswer> {
+  const { server, token, voter } = options;
   const { way, caPem } = await reachServer(server, token.caSha256);
   if (voter && way.kind === "proxy") {
     throw new UsageError(
       `this board reaches ${server} only through the proxy ${way.proxy}, and voters must reach each other directly: join without --voter`,
     );
   }
-  const { keyPem, csrPem } = await createKeyAndCsr(node);
-  const role = voter ? ({ role: "voter", voterId: newVoterId(node) } as const) : ({ role: "board" } as const);
-  const request: JoinRequest = { token: formatTokenCredential(token), node, csrPem, address, ...role };
-  const answer = await askToJoin(way, caPem, request);
+  const answer = await askToJoin(way, caPem, body);
+  if ("pending" in answer) return answer;
   requireOwnCertificate(answer, caPem, keyPem);
+  return { answer, way, caPem, keyPem };
+}
 
-  await directory.write({
+interface Member {
+  readonly node: string;
+  readonly address: string;
+  readonly voterId?: VoterId | undefined;
+  readonly labels?: JoinOptions["labels"];
+}
+
+async function becomeMember(
+  options: JoinOptions,
+  { answer, way, caPem, keyPem }: Admission,
+  { node, address, voterId, labels }: Member,
+): Promise<NewBoard> {
+  const { voter, dataDir, ports } = options;
+  await new FleetDirectory(dataDir).write({
     identity: {
       formatVersion: 1,
       fleet: answer.fleet,
       node,
-      ...(role.role === "voter" ? { voterId: role.voterId } : {}),
+      ...(voterId !== undefined && { voterId }),
       ...(options.voterOnly === true && { voterOnly: true }),
       address,
       ports,
@@ -67,6 +136,7 @@ export async function joinFleet(options: JoinOptions, machine: Machine = thisMac
     encryptionKeys: answer.encryptionKeys,
     voterNames: rememberWay(way, answer),
   });
+  await removeWaitingFiles(dataDir);
   const voterCount = answer.members.filter((member) => member.node !== node).length + 1;
   return {
     fleet: answer.fleet,
@@ -108,12 +178,16 @@ function rememberWay(way: LinkWay, { apiServers, sharedBroker }: JoinAnswer): Vo
   return apiServers.includes(way.server) ? undefined : names;
 }
 
-async function askToJoin({ server, kind }: LinkWay, caPem: string, body: JoinRequest): Promise<JoinAnswer> {
+async function askToJoin(
+  { server, kind }: LinkWay,
+  caPem: string,
+  body: JoinRequest,
+): Promise<JoinAnswer | PendingAnswer> {
   const transport = new HttpsTransport({ server, caPem, isProxied: kind === "proxy" });
   try {
     const reply = await transport.request({ method: "POST", path: joinPath, body });
     if (reply.status >= 400) throw explainJoinRefusal(ApiError.fromReply(reply.status, reply.body), body.node);
-    const answer = joinAnswerSchema.safeParse(reply.body);
+    const answer = joinAnswerSchema.or(pendingAnswerSchema).safeParse(reply.body);
     if (answer.success) return answer.data;
     throw new UsageError(
       `${server} sent an answer that this version of bramble does not understand: install the fleet's version`,

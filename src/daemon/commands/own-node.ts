@@ -1,4 +1,5 @@
 /** Reads this board's Node with the board's own certificate, which works without an administrator. */
+
 import { z } from "zod";
 import { ApiError } from "../../api/api-error.ts";
 import type { LinkWay } from "../../api/link-way.ts";
@@ -15,6 +16,7 @@ import { type BoardPki, FleetDirectory } from "../../platform/host/fleet-directo
 import { readHealthRecord } from "../../platform/host/health-record.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { listNamedEndpoints } from "../../platform/host/voter-names.ts";
+import { readWaitingRecord } from "../../platform/host/waiting-record.ts";
 import { standingPath, standingSchema } from "../../protocol/operations-exchange.ts";
 import { type Overview, overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
 import { isFinalRefusal } from "../board/ask-voters.ts";
@@ -42,6 +44,8 @@ export async function readOwnHealth(dataDir: string): Promise<readonly HealthRow
 /** Asks each voter in turn for this board's Node. Throws `UsageError` if there is no fleet, or no voter answers. */
 export async function readOwnNode(dataDir: string, { withOverview = false } = {}): Promise<OwnNode> {
   const directory = new FleetDirectory(dataDir);
+  const waiting = (await directory.findIdentity()) ? undefined : await readWaitingRecord(dataDir);
+  if (waiting !== undefined) throw new UsageError(waiting.message);
   const identity = await directory.readIdentity();
   const { fleet, node, address, voterId, voters, ports, sharedBroker } = identity;
   const pki = await directory.readPki();

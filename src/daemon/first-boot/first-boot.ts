@@ -21,10 +21,18 @@ import {
   type NewBoard,
 } from "../../cli/cli-actions.ts";
 import { defaultConfigurationPath } from "../../cli/configuration-file.ts";
+import { approvalRetries } from "../../cli/join-patiently.ts";
 import type { SettingsMistake } from "../../cli/settings-file.ts";
 import { assert } from "../../lib/assert.ts";
 import { backoffMs } from "../../lib/backoff.ts";
-import { hasErrorCode, ignoreMissing, messageOf, TerminalError, UsageError } from "../../lib/errors.ts";
+import {
+  ApprovalPending,
+  hasErrorCode,
+  ignoreMissing,
+  messageOf,
+  TerminalError,
+  UsageError,
+} from "../../lib/errors.ts";
 import type { Random } from "../../lib/random.ts";
 import { readUserFile } from "../../lib/read-user-file.ts";
 import { setProxy } from "../../platform/host/proxy-environment.ts";
@@ -200,8 +208,10 @@ async function retryJoin(
       if (!(error instanceof UsageError)) throw error;
       if (error.cause instanceof ApiError && finalCodes.has(error.cause.code))
         throw await errorFile.writeFinalError(error.message);
-      await errorFile.write(`The board has not joined yet and keeps trying: ${error.message}`, hints);
-      await board.pause(backoffMs(retries, attempt, board.random));
+      const isPending = error instanceof ApprovalPending;
+      if (isPending) await errorFile.write(error.message);
+      else await errorFile.write(`The board has not joined yet and keeps trying: ${error.message}`, hints);
+      await board.pause(backoffMs(isPending ? approvalRetries : retries, attempt, board.random));
     }
   }
 }

@@ -12,6 +12,7 @@ import { devicesDashboard } from "../../capabilities/devices/dashboard/devices-d
 import { chartsDashboard } from "../../capabilities/history/dashboard/charts/charts-dashboard.tsx";
 import { timelineDashboard } from "../../capabilities/history/dashboard/timeline/timeline-dashboard.ts";
 import { imagesDashboard } from "../../capabilities/images/dashboard/images-dashboard.ts";
+import { installDashboard } from "../../capabilities/install/dashboard/install-dashboard.tsx";
 import { monitoringDashboard } from "../../capabilities/monitoring/dashboard/monitoring-dashboard.ts";
 import { rolloutsDashboard } from "../../capabilities/rollouts/dashboard/rollouts-dashboard.ts";
 import { sitesDashboard } from "../../capabilities/sites/dashboard/sites-dashboard.tsx";
@@ -24,6 +25,7 @@ import { accessDashboard } from "../../dashboard/views/access/access-dashboard.t
 
 export const dashboardExtensions: readonly DashboardExtension[] = [
   applicationsDashboard,
+  installDashboard,
   chartsDashboard,
   sitesDashboard,
   volumesDashboard,

@@ -7,6 +7,7 @@ import { composeTelemetry } from "../../capabilities/compose/leader/compose-tele
 import { devicesTelemetry } from "../../capabilities/devices/leader/devices-telemetry.ts";
 import { sitesTelemetry } from "../../capabilities/ingress/leader/status/sites-telemetry.ts";
 import { ingressTelemetry } from "../../capabilities/ingress/linux/ingress-telemetry.ts";
+import { waitingTelemetry } from "../../capabilities/install/leader/waiting-telemetry.ts";
 import { monitoringTelemetry } from "../../capabilities/monitoring/linux/monitoring-telemetry.ts";
 import { rolloutsTelemetry } from "../../capabilities/rollouts/leader/rollouts-telemetry.ts";
 import { awayTelemetry } from "../../capabilities/sites/leader/away/away-telemetry.ts";
@@ -33,6 +34,7 @@ export const telemetryExtensions: readonly TelemetryExtension[] = [
   upgradesTelemetry,
   boardSettingsTelemetry,
   theftTelemetry,
+  waitingTelemetry,
   monitoringTelemetry,
   // Comes last, because it replaces problems that the others have found.
   awayTelemetry,

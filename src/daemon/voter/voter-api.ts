@@ -12,6 +12,7 @@ import { EventExchange } from "../../apiserver/events/event-exchange.ts";
 import { EventStore } from "../../apiserver/events/event-store.ts";
 import { createHttpListener, type HttpListener, type TlsFiles } from "../../apiserver/http/http-listener.ts";
 import { serveHttp } from "../../apiserver/http/serve-http.ts";
+import { createApprovalService } from "../../apiserver/joining/approval/approval-service.ts";
 import { createJoinService } from "../../apiserver/joining/join-service.ts";
 import { readSuccession } from "../../apiserver/joining/stored-succession.ts";
 import { createOperations, type OperationsOptions } from "../../apiserver/operations/operations.ts";
@@ -28,8 +29,10 @@ import type { BoardPki } from "../../platform/host/fleet-directory.ts";
 import { bramble } from "../../platform/host/release.ts";
 import { secureRandom } from "../../platform/host/secure-random.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
+import { hashCsrKey } from "../../platform/pki/fleet-authority.ts";
 import { apiPlugins } from "../lists/api-plugins.ts";
 import { type ChartsReader, chartsPlugin } from "../lists/charts.ts";
+import { ownerAnnotations } from "../lists/owner-annotations.ts";
 import { openVoterBoardJobs, type VoterBoardJobs } from "../lists/voter-board-jobs.ts";
 import { openVoterHistory, type VoterHistory } from "../lists/voter-history.ts";
 import { rekeyPlugin } from "../rekey/rekey-plugin.ts";
@@ -165,7 +168,16 @@ export async function serveVoterApi(
     clock,
     log: log.with({ room: "joining" }),
   };
-  const joining = createJoinService(joiningOptions);
+  const tellInvited = (node: string, isInvited: boolean) => setVoterInvitation(client, node, isInvited);
+  const approval = createApprovalService({
+    ...joiningOptions,
+    api: client.transport,
+    hashCsrKey,
+    ownerAnnotations,
+    tellInvited,
+    newUid: randomUUID,
+  });
+  const joining = createJoinService(joiningOptions, approval.answerAsker);
   const assets = await openDashboardAssets();
   const facts = { fleet, version: bramble.version, caSha256: certificateSha256(caPem) };
   serveHttp(http, {
@@ -190,11 +202,11 @@ export async function serveVoterApi(
         node: identity.node,
         foundingCaSha256: async () => certificateSha256((await readSuccession(store.reader))?.foundingCaPem ?? caPem),
       },
-      plugins: [rekeyPlugin({ board, state, client }), ...server.plugins],
+      plugins: [rekeyPlugin({ board, state, client }), approval.plugin, ...server.plugins],
       keyring,
       caPem,
       version: bramble.version,
-      tellInvited: (node, isInvited) => setVoterInvitation(client, node, isInvited),
+      tellInvited,
       deleteNode: (node) => deleteNode(client, node),
     }),
     metrics,

@@ -55,6 +55,10 @@ export function AddBoardView() {
           </p>
         )}
       </section>
+      <p class="quiet">
+        With one card for all boards, each asks first: see{" "}
+        <a href={hrefOf({ view: "added", name: "waiting" })}>the waiting list</a>.
+      </p>
       {invitation.value !== undefined && <Steps key={invitation.value.token} invitation={invitation.value} />}
     </Page>
   );

@@ -157,6 +157,9 @@ function Consequences(props: { readonly node: string; readonly step: RemovalStep
             The fleet cuts it off at once, and starts its pods on other boards where they may run. To come back, it must
             join with a new token, and can keep its volumes.
           </p>
+          <p>
+            Its labels go with it. To keep them for a new board, switch {node} off, and choose Replace on this page.
+          </p>
           {step.voterWarning !== undefined && (
             <p class="notice tone-warning">Add or remove another voter afterwards, because {step.voterWarning}.</p>
           )}

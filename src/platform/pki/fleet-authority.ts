@@ -1,4 +1,5 @@
 /** The fleet's certificate authority, created by `bramble init`. Only it certifies boards. */
+
 import { createPrivateKey, type KeyObject, randomBytes, type webcrypto, X509Certificate } from "node:crypto";
 import { defaultServiceRange } from "../../api/services/service-range.ts";
 import { TerminalError } from "../../lib/errors.ts";
@@ -14,6 +15,7 @@ import {
   frontProxySubject,
   type Subject,
 } from "./certificate-names.ts";
+import { derSha256 } from "./fingerprint.ts";
 import { parseClientRequest } from "./requested-client.ts";
 import { authorityDays, boardDays, type Validity, validityFrom } from "./validity.ts";
 import { keyAlgorithm, loadX509, signingAlgorithm, type X509 } from "./x509.ts";
@@ -185,6 +187,12 @@ function boardCertificateOptions({ ExtendedKeyUsage }: X509, days: number) {
 }
 
 /** Returns a certificate request's public key, after verifying the request's signature. */
+/** The SHA-256 of a certificate request's key, as in a board's record. Throws like `signBoard`. */
+export async function hashCsrKey(csrPem: string): Promise<string> {
+  const key = await verifiedPublicKey(await loadX509(), csrPem);
+  return derSha256(new Uint8Array(await crypto.subtle.exportKey("spki", key)));
+}
+
 async function verifiedPublicKey(x509: X509, csrPem: string): Promise<webcrypto.CryptoKey> {
   try {
     const csr = new x509.Pkcs10CertificateRequest(csrPem);

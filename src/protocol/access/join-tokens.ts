@@ -11,6 +11,7 @@ interface KeptToken {
   /** When the token expires, in RFC 3339; absent if it never does. */
   readonly expiration?: string;
   readonly voter: boolean;
+  readonly approval: boolean;
   readonly description: string;
 }
 
@@ -40,6 +41,7 @@ function readTokenSecret({ data }: StoredObject): KeptToken | undefined {
     id,
     ...(expiration === "" ? {} : { expiration }),
     voter: text("usage-bramble-voter") === "true",
+    approval: text("usage-bramble-approval") === "true",
     description: text("description"),
   };
 }

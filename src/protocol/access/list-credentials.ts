@@ -187,10 +187,10 @@ async function listBrowserSignIns({ send, nowMs }: Survey): Promise<Credential[]
 async function listJoinTokens({ send, nowMs }: Survey): Promise<Credential[]> {
   return (await fetchTokens(send))
     .filter(({ expiration }) => expiration === undefined || Date.parse(expiration) > nowMs)
-    .map(({ id, description, voter, expiration }) => ({
+    .map(({ id, description, voter, approval, expiration }) => ({
       id: `join-token/${id}`,
       holder: description,
-      rights: voter ? "join as a board or voter" : "join as a board",
+      rights: approval ? "ask to join" : voter ? "join as a board or voter" : "join as a board",
       expires: expiration,
       isCaller: false,
       revoke: () => removeToken(send, id).then(() => undefined),

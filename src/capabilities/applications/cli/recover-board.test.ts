@@ -98,7 +98,7 @@ it("goes on past an application that fails, and does the rest when it is run aga
   expect(failed).toMatchObject({ code: 1, err: expect.stringContaining("Failed: the claim default/first: ") });
   expect(await listPods()).toEqual(["alone", "first"]);
   const again = await promote("--board b2 --yes");
-  expect(again).toMatchObject({ code: 0, out: expect.stringContaining("bramble boards remove b2 --leave-claims") });
+  expect(again).toMatchObject({ code: 0, out: expect.stringContaining("bramble boards add USER@HOST --replaces b2") });
   expect(again.out).not.toContain("second");
   expect(await listPods()).toEqual(["alone"]);
 });

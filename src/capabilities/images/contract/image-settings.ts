@@ -9,6 +9,7 @@ export const sharesAnnotation = "bramble.io/share-images";
 const downloadRateAnnotation = "bramble.io/image-download-rate";
 /** On a Node: the board's own limit for images that it gives to other boards, such as `50Mbit`; `0` for none. */
 const sharingRateAnnotation = "bramble.io/image-sharing-rate";
+export const imageAnnotationsOfNodes = [sharesAnnotation, downloadRateAnnotation, sharingRateAnnotation];
 const rateAnnotations = { downloadRate: downloadRateAnnotation, sharingRate: sharingRateAnnotation } as const;
 /** On Nodes, by the board: `true` if its link is metered. */
 export const meteredAnnotation = "bramble.io/metered";

@@ -1,4 +1,5 @@
 /** `boards add`: checks and installs boards, and founds or joins a fleet. If one board fails, the others continue. */
+
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import type { EngineName } from "../../../lib/engines.ts";
@@ -30,6 +31,7 @@ import {
 import { type BoardResults, printResults } from "./print-results.ts";
 import { proposeVoters, type VoterFlags } from "./propose-voters.ts";
 import { connectToFleet, type Fleet } from "./reach-fleet.ts";
+import { replaceBoard, requireReplaceable } from "./replace-board.ts";
 
 export interface BoardArgument {
   readonly destination: string;
@@ -40,6 +42,8 @@ export interface AddFlags extends AdministratorFiles, ReleaseFlags, VoterFlags {
   readonly fleet?: string;
   readonly engine?: EngineName;
   readonly reboot: boolean;
+  /** The board whose place the only new board takes. */
+  readonly replaces?: string;
   readonly sudoPasswordFile?: string;
 }
 
@@ -69,7 +73,11 @@ export async function addBoards(
     flags.sudoPasswordFile === undefined ? undefined : await actions.readPassword(flags.sudoPasswordFile);
   await using release = await actions.openInstallRelease(flags, signal);
   const context = { actions, io, signal, givenPassword, lines: new BoardLines(io) };
-  const boards = given.map((board) => ({ ...board, link: new BoardLink(board.destination, context) }));
+  const boards = given.map(({ destination, name = flags.replaces }) => ({
+    destination,
+    name,
+    link: new BoardLink(destination, context),
+  }));
   const addition = new Addition({ flags, actions, context, known, release });
   try {
     await addition.run(boards);
@@ -126,12 +134,20 @@ class Addition {
     const members = boards.filter(
       ({ facts }) => identity !== undefined && facts.membership?.caSha256 === identity.caSha256,
     );
+    const { replaces } = flags;
+    const other = members.map(({ facts }) => facts.membership?.node).find((node) => node !== replaces);
+    if (replaces !== undefined && other !== undefined)
+      throw new UsageError(
+        `this board is ${other} of the fleet already, so it cannot replace ${replaces}: give a new one`,
+      );
     // Finish boards that have already joined: an interrupted run may not have started their service.
     const running = await this.#forEachBoard(members, (board) =>
       this.#finishBoard(board, board.facts.membership?.node ?? ""),
     );
     const existing = identity && (await this.#connectToFleet(identity, running));
-    const plans = planBoards(boards, { fleet: identity, takenNames: existing?.takenNames ?? [], engine: flags.engine });
+    if (replaces !== undefined && members.length === 0) await requireReplaceable(existing?.control, replaces);
+    const takenNames = existing?.takenNames.filter((name) => name !== replaces) ?? [];
+    const plans = planBoards(boards, { fleet: identity, takenNames, engine: flags.engine });
     for (const [board, plan] of plans) if (plan.kind === "refused") this.#recordFailure(board, plan.reason);
     const planned = [...plans].flatMap(([board, plan]) => (plan.kind === "install" ? [{ ...board, plan }] : []));
     const installed = await this.#forEachBoard(planned, (board) => this.#install(board));
@@ -141,7 +157,9 @@ class Addition {
     try {
       await this.#forEachBoard(installed, (board) => this.#join(board, fleet));
       this.#lines.clear();
-      this.results.voters = await proposeVoters(fleet.control, flags, context.io);
+      // A replacement keeps the number of voters.
+      if (replaces === undefined || flags.voters !== undefined)
+        this.results.voters = await proposeVoters(fleet.control, flags, context.io);
     } finally {
       // Save the kubeconfig last, so that it lists the new voters too.
       this.results.fleet = { name: fleet.name, kubeconfig: await fleet.keepKubeconfig() };
@@ -240,6 +258,14 @@ class Addition {
 
   async #join(board: NewBoard, { control }: Fleet): Promise<void> {
     const { server } = await readVoters(control);
+    const { replaces } = this.#setting.flags;
+    if (replaces !== undefined) {
+      const args = ["join", server, ...(await this.#listOwnArguments(board))];
+      this.#lines.show(board.destination, `replacing ${replaces}`);
+      this.results.inheritance = await replaceBoard(board.link, control, replaces, args);
+      await this.#finishBoard(board, replaces);
+      return;
+    }
     await withToken(control, async (token) => {
       await this.#enterFleet(board, "joining the fleet", { args: ["join", server], token });
       await this.#finishBoard(board, board.plan.node);
@@ -247,12 +273,15 @@ class Addition {
   }
 
   async #enterFleet(board: NewBoard, doing: string, entry: FleetEntry): Promise<NewBoard> {
-    const { link, plan, facts } = board;
-    const address = await chooseAddress(link, facts);
-    const args = [...entry.args, "--name", plan.node, ...(address === undefined ? [] : ["--address", address])];
+    const args = [...entry.args, ...(await this.#listOwnArguments(board))];
     this.#lines.show(board.destination, doing);
-    await enterFleet(link, { ...entry, args });
+    await enterFleet(board.link, { ...entry, args });
     return board;
+  }
+
+  async #listOwnArguments({ link, plan, facts }: NewBoard): Promise<readonly string[]> {
+    const address = await chooseAddress(link, facts);
+    return ["--name", plan.node, ...(address === undefined ? [] : ["--address", address])];
   }
 
   async #finishBoard(board: Board, node: string): Promise<Board> {

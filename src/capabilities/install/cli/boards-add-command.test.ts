@@ -1,8 +1,10 @@
 /** What `boards add` does about boards that fail. test/install/boards-add.install.test.ts runs it on real systems. */
+
 import { expect, it, vi } from "vitest";
 import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
 import type { ApiTransport } from "../../../api/exchange.ts";
+import { demoApiPlugin } from "../../demo/leader/api-plugin.ts";
 import { withKeyChange } from "../../upgrades/contract/release-trust.ts";
 import { type BoardShell, LinkError, type ShellRequest } from "./board-shell.ts";
 import type { KnownFleet } from "./plan.ts";
@@ -148,6 +150,14 @@ it.each([
   expect(err).toContain("bramble: the user of shop.yaml may not add boards to the fleet home");
   expect(refuse).toHaveBeenCalledTimes(refusalsExpected);
   expect(code).toBe(1);
+});
+
+it("installs nothing for a demo", async () => {
+  const known = [{ fleet: "demo", caSha256: "aa", path: "demo.yaml", isChosen: true }];
+  const demo = await TestApi.open(1, undefined, undefined, { addPlugins: () => [demoApiPlugin(async () => {})] });
+  const open = async () => shellOf(piFacts, () => expect.unreachable());
+  const { err } = await boardsAdd("pi@shed", open, { known, api: demo.api.asTransport(administrator) });
+  expect(err).toContain("bramble: the demo cannot add or remove boards");
 });
 
 it("gives the installer the release's apt repository", async () => {

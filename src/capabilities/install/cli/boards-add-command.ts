@@ -32,14 +32,22 @@ export function addBoardsAddCommand(boards: Command, actions: CliActions & Lapto
         engineNames,
       ),
     )
+    .option("--replaces <board>", "take this board's name, labels, values and pins", nameParser("--replaces"))
     .option("--sudo-password-file <file>", "a file with the password that sudo asks for on the boards")
     .option("--no-reboot", "never reboot a board")
     .option("--yes", "agree to the reboot of new boards that need one, and to three voters", false);
   addConnectionOptions(add).action(async (texts: readonly string[], flags: AddFlags) => {
     const given = parseBoardArguments(texts);
+    if (flags.replaces !== undefined) requireOneSuccessor(given, flags.replaces);
     const { addBoards } = await import("./add-boards.ts");
     await io.interruptible((signal) => addBoards(given, flags, actions, io, signal));
   });
+}
+
+function requireOneSuccessor([board, ...others]: readonly BoardArgument[], old: string): void {
+  if (others.length > 0) throw new UsageError(`one board replaces ${old}: give only that one with --replaces`);
+  if ((board?.name ?? old) !== old)
+    throw new UsageError(`a successor has the name of the board that it replaces, ${old}: give no other`);
 }
 
 function parseBoardArguments(texts: readonly string[]): readonly BoardArgument[] {

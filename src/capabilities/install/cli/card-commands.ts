@@ -1,7 +1,7 @@
 /** Registers `bramble card`: boards that set themselves up at their first start. */
 import { type Command, Option } from "commander";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { ttlOption } from "../../../cli/fleet-commands.ts";
+import { approvalOption, chooseTokenLife, ttlOption } from "../../../cli/fleet-commands.ts";
 import { kubeconfigLine } from "../../../cli/kubeconfig-line.ts";
 import { durationParser, nameParser, parseLabelOption, parseServer } from "../../../cli/option-values.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
@@ -35,6 +35,7 @@ export function addCardCommands(program: Command, actions: CliActions & CardActi
         .argParser(parseJoinToken),
     )
     .addOption(ttlOption(lifetimes.joinToken.lifeMs))
+    .addOption(approvalOption().conflicts(["found", "voter", "label", "token"]))
     .option("--voter", "make the board a voter; a fleet has 1, 3 or 5 voters", false)
     .option("--name <name>", "the board's name in the fleet; by default its host name", nameParser("--name"))
     .option("--label <key=value>", "a label for the board; may be repeated", parseLabelOption)
@@ -42,9 +43,9 @@ export function addCardCommands(program: Command, actions: CliActions & CardActi
       new Option("--engine <name>", "by default podman on boards of up to 1 GB, else docker").choices(engineNames),
     )
     .addOption(new Option("--arch <name>", "the board's architecture").choices(["arm64", "amd64"]).default("arm64"))
-    .action(async (path: string, flags: PrepareFlags) => {
+    .action(async (path: string, flags: PrepareFlags, command: Command) => {
       const { prepareCard } = await import("./prepare-card.ts");
-      await prepareCard(path, flags, actions, io);
+      await prepareCard(path, { ...flags, ttl: chooseTokenLife(command) }, actions, io);
     });
 
   const waitValue = durationParser("--wait");

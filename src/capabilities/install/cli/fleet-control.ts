@@ -1,6 +1,7 @@
 /** The requests of `boards add` to the fleet: through a voter's shell, or through the API if no voter was named. */
+
 import { z } from "zod";
-import { tokenNamespace } from "../../../api/board-token.ts";
+import { tokenNamespace, tokenSecret } from "../../../api/board-token.ts";
 import { isNodeReady, nodeSchema } from "../../../api/kinds/node.ts";
 import { quantityValue } from "../../../api/meta/quantity.ts";
 import type { CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
@@ -9,7 +10,7 @@ import { addVoter, showVoters } from "../../../cli/voter-commands.ts";
 import { successBody } from "../../../client/reply.ts";
 import { hostOf } from "../../../lib/endpoint.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { parseJoinToken } from "../../../lib/join-token.ts";
+import { newTokenCredential, parseJoinToken } from "../../../lib/join-token.ts";
 import { jsonAs } from "../../../lib/parse-json.ts";
 import { quoteForShell } from "../../../lib/quote-for-shell.ts";
 import { fleetVotersSchema } from "../../../protocol/operations-exchange.ts";
@@ -17,13 +18,20 @@ import { upgradeName } from "../../upgrades/contract/orders.ts";
 import { releaseTrustResource, trustedKeysOf } from "../../upgrades/contract/release-trust.ts";
 import type { BoardLink } from "./board-link.ts";
 import type { FleetMembers } from "./plan.ts";
+import { approveBoard } from "./waiting-boards.ts";
+
+interface TokenKind {
+  readonly approval: boolean;
+}
 
 /** Fleet operations. Each returns the text that the corresponding `bramble` command prints. */
 export interface FleetControl {
   getNodes(): Promise<string>;
   listVoters(): Promise<string>;
   addVoter(node: string): Promise<string>;
-  createToken(): Promise<string>;
+  createToken(kind: TokenKind): Promise<string>;
+  /** Approves a waiting board in the place of `old`, and does not wait for it. */
+  approveSuccessor(id: string, old: string): Promise<string>;
   deleteToken(id: string): Promise<string>;
 }
 
@@ -38,7 +46,17 @@ export function controlByShell(voter: BoardLink): FleetControl {
     getNodes: () => bramble("get", "nodes", "--output", "json"),
     listVoters: () => bramble("voters", "list", "--output", "json"),
     addVoter: (node) => bramble("voters", "add", node),
-    createToken: () => bramble("token", "create", "--ttl", `${tokenMinutes}m`, "--description", description),
+    createToken: ({ approval }) =>
+      bramble(
+        "token",
+        "create",
+        "--ttl",
+        `${tokenMinutes}m`,
+        "--description",
+        description,
+        ...(approval ? ["--approval"] : []),
+      ),
+    approveSuccessor: (id, old) => bramble("boards", "approve", id, "--replaces", old, "--no-wait"),
     deleteToken: (id) => bramble("token", "delete", id),
   };
 }
@@ -55,7 +73,9 @@ export function controlByApi(fleet: FleetConnection, io: CliContext): FleetContr
       JSON.stringify(successBody(await fleet.api.request({ method: "GET", path: "/api/v1/nodes" }))),
     listVoters: () => captureOutput((quiet) => showVoters(fleet, "json", quiet)),
     addVoter: (node) => captureOutput((quiet) => addVoter(fleet, node, "text", quiet)),
-    createToken: () => captureOutput((quiet) => createToken(fleet, token, quiet)),
+    createToken: (kind) => captureOutput((quiet) => createToken(fleet, { ...token, ...kind }, quiet)),
+    approveSuccessor: (id, replaces) =>
+      captureOutput((quiet) => approveBoard(fleet, id, { replaces, wait: false }, quiet)),
     deleteToken: (id) => captureOutput((quiet) => deleteToken(fleet, id, quiet)),
   };
 }
@@ -71,6 +91,13 @@ export async function mayCreateTokens({ api }: FleetConnection): Promise<boolean
   };
   const path = `/apis/${body.apiVersion}/selfsubjectaccessreviews`;
   return allowedSchema.safeParse(successBody(await api.request({ method: "POST", path, body }))).success;
+}
+
+/** Creates a token in a dry run, which a demo refuses. Throws `ApiError`. */
+export async function tryToken({ api }: FleetConnection, io: CliContext): Promise<void> {
+  const body = tokenSecret(newTokenCredential(io.random), { expiresMs: io.nowMs(), voter: false, description });
+  const path = `/api/v1/namespaces/${tokenNamespace}/secrets`;
+  successBody(await api.request({ method: "POST", path, query: { dryRun: "All" }, body }));
 }
 
 const nodeListSchema = z.object({ items: z.array(nodeSchema) });
@@ -119,8 +146,12 @@ export async function readTrustedKeys(voter: BoardLink): Promise<readonly string
 }
 
 /** Runs `use` with a new token for boards, and deletes the token afterwards. */
-export async function withToken(control: FleetControl, use: (token: string) => Promise<void>): Promise<void> {
-  const [token = ""] = /^BR1\S+/m.exec(await control.createToken()) ?? [];
+export async function withToken(
+  control: FleetControl,
+  use: (token: string) => Promise<void>,
+  kind: TokenKind = { approval: false },
+): Promise<void> {
+  const [token = ""] = /^BR1\S+/m.exec(await control.createToken(kind)) ?? [];
   const { id } = parseJoinToken(token);
   try {
     await use(token);

@@ -102,7 +102,7 @@ describe("planBoards", () => {
     ["another data directory", board("ssd", { otherDataDir: "/ssd" }), /sets dataDir to \/ssd/],
     ["a board of another fleet", memberOf(farm, "barn"), /another fleet, as barn of farm: .*bramble leave/],
     ["a fleet with the same name", memberOf({ ...home, caSha256: "cc" }, "barn"), /another fleet/],
-    ["a name of the fleet", board("kitchen"), /NAME=pi@kitchen; .* `bramble boards remove kitchen`/],
+    ["a name of the fleet", board("kitchen"), /NAME=pi@kitchen; .* --replaces kitchen/],
     ["a host name that is not a name", board("my_pi"), /"my_pi" cannot be a board's name: .*NAME=pi@my_pi/],
   ])("refuses %s, and goes on with the next board", (_, bad, reason) => {
     expect(plan([bad, fresh])).toMatchObject([{ reason: expect.stringMatching(reason) }, { kind: "install" }]);

@@ -126,9 +126,7 @@ function planBoard(board: FoundBoard, target: Target, owners: ReadonlyMap<string
     return refusedPlan(`its host name "${hostName}" cannot be a board's name: ${rename}`);
   const owner = owners.get(node);
   if (owner !== undefined) {
-    const replace = target.takenNames.includes(node)
-      ? `; if it replaces that board, run \`bramble boards remove ${node}\` first`
-      : "";
+    const replace = target.takenNames.includes(node) ? `; if it replaces that board, add --replaces ${node}` : "";
     return refusedPlan(`${owner} has the name ${node} already: ${rename}${replace}`);
   }
   const engine = target.engine ?? (facts.memoryBytes < podmanBelowBytes ? "podman" : undefined);

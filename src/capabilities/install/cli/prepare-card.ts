@@ -18,8 +18,9 @@ export interface PrepareFlags extends AdministratorFiles, BoardSettings, Release
   readonly join?: string;
   readonly token?: JoinToken;
   readonly voter: boolean;
-  /** The lifetime of the join token, in milliseconds. */
-  readonly ttl: number;
+  /** The lifetime of the join token, in milliseconds; undefined for no end. */
+  readonly ttl: number | undefined;
+  readonly approval?: boolean;
   readonly engine?: EngineName;
   readonly arch: BoardArchitecture;
 }
@@ -107,22 +108,28 @@ function admitAsFounder(card: Card, fleet: string, { laptop, isReused }: SignInR
 }
 
 async function admitWithNewToken(flags: PrepareFlags, actions: Actions, io: CliContext): Promise<Admission> {
-  const { join, voter, name, ttl: ttlMs } = flags;
+  const { join, voter, approval = false, name, ttl: ttlMs } = flags;
   const fleet = await actions.connect(await chooseKubeconfig(flags, actions));
   const address = join ?? fleet.server;
   if (join === undefined && /^(localhost|127\.[\d.]+|\[::1\]):/.test(address))
     throw new UsageError(`the board cannot reach the fleet at ${address}: give a voter's address with --join`);
   const description = name === undefined ? "a card" : `the card of ${name}`;
-  const { token, expiresMs } = await issueToken(fleet, { ttlMs, voter, description }, io).catch((cause: unknown) => {
-    if (!(cause instanceof ApiError && cause.code === 403)) throw cause;
-    throw new UsageError(
-      `the kubeconfig's user may not add boards to the fleet ${fleet.fleet}: ask an administrator for a token, and give it with --token and --join`,
-      { cause },
-    );
-  });
+  const { token, expiresMs } = await issueToken(fleet, { ttlMs, voter, approval, description }, io).catch(
+    (cause: unknown) => {
+      if (!(cause instanceof ApiError && cause.code === 403)) throw cause;
+      throw new UsageError(
+        `the kubeconfig's user may not add boards to the fleet ${fleet.fleet}: ask an administrator for a token, and give it with --token and --join`,
+        { cause },
+      );
+    },
+  );
+  const deadline = expiresMs === undefined ? "" : ` before ${formatUtcTime(expiresMs)}`;
+  const outcome = approval
+    ? `it asks to join the fleet ${fleet.fleet}, and shows in \`bramble boards waiting\`. Until then you can copy the card for other boards`
+    : `it joins the fleet ${fleet.fleet}`;
   return {
     membership: { fleet: { address, token, voter } },
-    advice: `Eject the card and start the board before ${formatUtcTime(expiresMs)}: it joins the fleet ${fleet.fleet}.`,
+    advice: `Eject the card and start the board${deadline}: ${outcome}.`,
   };
 }
 

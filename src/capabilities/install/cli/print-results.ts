@@ -15,6 +15,8 @@ export interface BoardResults {
   /** A failure that concerns no single board. */
   fleetFailure?: string;
   warning?: string;
+  /** Advice on the data and the role of a replaced board. */
+  inheritance?: string;
   fleet?: { readonly name: string; readonly kubeconfig: string };
   voters?: readonly string[];
   /** The secret key that the fleet trusts, if the fleet is new to this machine. */
@@ -39,6 +41,7 @@ export function printResults(destinations: readonly string[], results: BoardResu
     io.out(`\n${toOneLine(`The fleet ${fleet.name} is running.${votersText}`)} To use it:\n\n`);
     io.out(`    ${kubeconfigLine(fleet.kubeconfig)}\n    bramble get boards\n    bramble dashboard\n\n`);
   }
+  if (results.inheritance) io.out(results.inheritance);
   if (ownerKeyPath !== undefined) io.out(ownerKeyAdvice(ownerKeyPath));
   if (warning !== undefined) io.err(`warning: ${warning}\n`);
   for (const [destination, reason] of failures) io.err(`bramble: ${destination}: ${toOneLine(reason)}\n`);

@@ -10,6 +10,7 @@ import {
   mayCreateTokens,
   readMembers,
   readVoters,
+  tryToken,
 } from "./fleet-control.ts";
 import type { LaptopActions } from "./laptop-actions.ts";
 import type { KnownFleet } from "./plan.ts";
@@ -57,9 +58,12 @@ export async function connectToFleet(
     const fleet = await actions.connect(known.isChosen ? files : { dataDir: files.dataDir, kubeconfig: known.path });
     const control = controlByApi(fleet, io);
     // Ask now, because the first token is needed only after the boards have been installed.
-    if (await mayCreateTokens(fleet))
+    if (await mayCreateTokens(fleet)) {
+      await tryToken(fleet, io);
       return { name, control, takenNames: await readNames(control), keepKubeconfig: async () => known.path };
+    }
   } catch (cause) {
+    if (cause instanceof ApiError && cause.code === 400) throw new UsageError(cause.message, { cause });
     if (!(cause instanceof ApiError && cause.code === 403))
       throw new UsageError(
         `the fleet ${name} of ${known.path} does not answer (${messageOf(cause)}): name one of its voters too; after a rekey, or if the fleet no longer exists, move that file away`,

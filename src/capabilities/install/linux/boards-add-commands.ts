@@ -1,5 +1,6 @@
 import type { CommandSet } from "../../../cli/command-set.ts";
 import type { EnsureOwnerKey, FindOwnerKey } from "../../upgrades/contract/owner-key.ts";
+import { addApprovalCommands } from "../cli/approval-commands.ts";
 import { addBoardsAddCommand } from "../cli/boards-add-command.ts";
 import type { LaptopActions } from "../cli/laptop-actions.ts";
 
@@ -19,6 +20,13 @@ export function boardsAddCommands(
       findKnownFleets: async (files) => (await import("./laptop-kubeconfigs.ts")).findKnownFleets(files),
       saveKubeconfig: async (...given) => (await import("./laptop-kubeconfigs.ts")).saveKubeconfig(...given),
     },
-    extend: (actions, io) => ({ commands: { underBoards: (boards) => addBoardsAddCommand(boards, actions, io) } }),
+    extend: (actions, io) => ({
+      commands: {
+        underBoards(boards) {
+          addBoardsAddCommand(boards, actions, io);
+          addApprovalCommands(boards, actions, io);
+        },
+      },
+    }),
   };
 }

@@ -147,11 +147,8 @@ function listOtherData({ paths = [] }: Overview, board: string, lost: readonly L
 }
 
 function listNextSteps(board: string, isMember: boolean): string[] {
-  return [
-    ...(isMember ? [`bramble boards remove ${board} --leave-claims`] : []),
-    `bramble boards add USER@${board}.local`,
-    `bramble voters add ${board}      # if it was a voter`,
-  ];
+  if (isMember) return [`bramble boards add USER@HOST --replaces ${board}`];
+  return [`bramble boards add USER@${board}.local`, `bramble voters add ${board}      # if it was a voter`];
 }
 
 async function runSteps(session: RequestSession, board: string, steps: readonly Step[], signal: AbortSignal) {
