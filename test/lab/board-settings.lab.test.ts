@@ -1,5 +1,5 @@
 /** A fleet of 12 boards takes good and bad settings. `BRAMBLE_SETTINGS_BOARDS` sets another size, from 6 up. */
-import { readFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { listBoardsIn } from "../../src/capabilities/board-settings/contract/board-settings-status.ts";
 import { settingsOf } from "./board-settings-user.ts";
@@ -31,6 +31,16 @@ const countInLog = (board: string, text: string) => readLog(board).split(text).l
 const countTrials = (board: string) => countInLog(board, "trying new settings");
 const countRestarts = (board: string) => countInLog(board, "starting again");
 const listContainers = () => Promise.all(boards.map((board) => lab.docker(board, "ps", "--quiet")));
+
+/** Shows one board, in its own mount namespace, the boot partition and the device tree of a Pi. */
+async function mountPiFiles(board: string, boot: string, spiStatus: string): Promise<void> {
+  const script = `mount --bind ${boot} /boot
+    mount -t tmpfs tree /sys/firmware
+    mkdir -p /run/systemd/system /sys/firmware/devicetree/base/aliases /sys/firmware/devicetree/base/spi
+    cd /sys/firmware/devicetree/base
+    printf 'Raspberry Pi 4' >model; printf ${spiStatus} >spi/status; printf /spi >aliases/spi0`;
+  await lab.on(board)(["sh", "-ec", script]);
+}
 
 describe("a fleet with BoardSettings", { tags: "long" }, () => {
   beforeAll(async () => {
@@ -149,9 +159,32 @@ describe("a fleet with BoardSettings", { tags: "long" }, () => {
     expect(countTrials(second)).toBe(trials + 1);
   });
 
+  it("orders one Reboot for an interface, and calls it applied only afterwards", async () => {
+    const boot = `${boardPaths(name, first).directory}/boot`;
+    const readBootFile = (file: string) => readFileSync(`${boot}/firmware/${file}`, "utf8");
+    mkdirSync(`${boot}/firmware/overlays`, { recursive: true });
+    writeFileSync(`${boot}/firmware/config.txt`, "arm_boost=1\n");
+    await mountPiFiles(first, boot, "disabled");
+    await fleet.apply("spi", { nodeSelector: only(first), interfaces: { spi: true }, trialSeconds: 60 });
+    // A lab's board has no systemd, so it refuses the order, and the test plays the firmware.
+    await eventually(async () => {
+      const status = await fleet.waitForBoards("spi", { AwaitingReboot: [first] });
+      expect(status.boards?.[0]?.message).toContain("reboot it by hand");
+    });
+    expect(await lab.on(first)(["cat", "/run/systemd/reboot-param"])).toBe("0 tryboot\n");
+    const tried = readBootFile("tryboot.txt");
+    expect([tried, readBootFile("config.txt")]).toEqual([expect.stringContaining("dtparam=spi=on"), "arm_boost=1\n"]);
+    await lab.kill(first);
+    await lab.start(first);
+    await mountPiFiles(first, boot, "okay");
+    await fleet.waitForBoards("spi", { Applied: [first] });
+    expect(readBootFile("config.txt")).toBe(tried);
+    await eventually(async () => expect(await lab.kubectl(["get", "reboots", "-o", "name"])).toBe(""));
+  });
+
   it("lists boards without the means as unable, and changes nothing while a Secret is missing", async () => {
-    await fleet.apply("pi", { interfaces: { i2c: true } });
-    expect((await fleet.waitForBoards("pi", { Unable: boards })).message).toContain("not a Raspberry Pi");
+    await fleet.apply("pi", { nodeSelector: only(second), interfaces: { i2c: true } });
+    expect((await fleet.waitForBoards("pi", { Unable: [second] })).message).toContain("not a Raspberry Pi");
     await fleet.apply("wifi", { wifi: [{ ssid: "Barn", secretName: "barn" }] });
     await eventually(async () =>
       expect((await fleet.read("wifi")).status.message).toContain("kube-system/barn does not exist"),

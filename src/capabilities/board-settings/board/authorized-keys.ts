@@ -16,7 +16,7 @@ export function withKeys(text: string, keys: readonly string[]): string {
   const kept = splitLines(text).filter((line) => !isOwn(line));
   const isListed = (key: string) =>
     kept.some((line) => !line.trimStart().startsWith("#") && line.split(/\s+/).includes(key.split(" ")[1] ?? ""));
-  const wanted = [...new Set(keys.map((key) => key.trim()))].filter((key) => !isListed(key));
+  const wanted = [...new Set(keys)].filter((key) => !isListed(key));
   if (listOwnKeys(text).join("\n") === wanted.join("\n")) return text;
   const others = kept.join("");
   const separator = others === "" || others.endsWith("\n") ? "" : "\n";

@@ -13,8 +13,7 @@ import { rebootResource } from "../../upgrades/contract/reboot.ts";
 import { listRebootingBoards, listUpgradingBoards } from "../../upgrades/contract/restarting-boards.ts";
 import { upgradeResource } from "../../upgrades/contract/upgrade.ts";
 import { boardSettingsResource } from "../contract/board-settings.ts";
-import { listBoardsIn } from "../contract/board-settings-status.ts";
-import { settingsAnnotation } from "../contract/order.ts";
+import { settingsAnnotation, settingsReportOf } from "../contract/order.ts";
 import { passwordNamespace } from "../contract/settings.ts";
 import { isConnected } from "./judge-board.ts";
 import { planSettings } from "./plan.ts";
@@ -91,9 +90,12 @@ export function boardSettingsLeader(context: LeaderContext, listVoters: () => re
 
 /** Returns a function that tells whether a board may be trying a change. One that awaits a reboot has not begun. */
 export function createTrialCheck({ informers }: LeaderContext): (board: string) => boolean {
-  const { cache } = informers.for(boardSettingsResource);
-  return (board) =>
-    cache
-      .list()
-      .some(({ status }) => status.turns?.includes(board) && !listBoardsIn(status, "AwaitingReboot").includes(board));
+  const settings = informers.for(boardSettingsResource);
+  const nodes = informers.for(nodeResource);
+  return (board) => {
+    const node = nodes.cache.get(board);
+    const states = node === undefined ? [] : settingsReportOf(node).answers.map(({ state }) => state);
+    const hasTurn = settings.cache.list().some(({ status }) => status.turns?.includes(board));
+    return states.includes("OnTrial") || (hasTurn && !states.includes("AwaitingReboot"));
+  };
 }

@@ -29,7 +29,7 @@ export function interfacesSetter({ root, run }: System): Setter<PiInterfaces, tr
   /** systemd passes this file's text to the firmware at the next reboot, whoever asks for that. */
   const rebootArgument = join(root, "run/systemd/reboot-param");
   const modulesPath = join(root, "etc/modules-load.d/bramble-i2c.conf");
-  const tree = join(root, "proc/device-tree");
+  const tree = join(root, "sys/firmware/devicetree/base");
   const readProperty = async (name: string) => (await readText(join(tree, name)))?.replace(/\0$/, "");
   // Bytes stay as they are in Latin-1, whatever the file's encoding.
   const readConfig = () => readFile(configPath, "latin1");
@@ -50,7 +50,7 @@ export function interfacesSetter({ root, run }: System): Setter<PiInterfaces, tr
     for (const name of ["i2c", "spi", "serial", "oneWire"] as const) {
       const wanted = interfaces[name];
       if (wanted !== undefined && wanted !== (await isOn(name)))
-        return `the running system has ${name} ${wanted ? "off" : "on"}: look for a line in config.txt that contradicts`;
+        return `the running system has ${name} ${wanted ? "off" : "on"}`;
     }
     return undefined;
   }
@@ -87,7 +87,11 @@ export function interfacesSetter({ root, run }: System): Setter<PiInterfaces, tr
       await writeConfig(trialPath, interfaces);
       await writeFile(rebootArgument, "0 tryboot\n");
     },
-    findDifference,
+    async findDifference(interfaces, change) {
+      const difference = await findDifference(interfaces);
+      const causes = "the board lost power instead of rebooting, or a line of config.txt contradicts";
+      return difference && change ? `${difference}: ${causes}` : difference;
+    },
     async keep(interfaces) {
       await writeConfig(configPath, interfaces);
       await removeFile(trialPath);
