@@ -4,7 +4,8 @@ import { runCommand } from "./run-command.ts";
 /** Resolves when the restart has begun. `supervisor` is the value of `BRAMBLE_SUPERVISOR`: without one, nothing would start again. */
 export async function restartProgram(supervisor: string | undefined): Promise<void> {
   // Restart through systemctl: after a plain exit, systemd may wait for up to two minutes.
-  if (supervisor === "systemd") await runCommand(["systemctl", "restart", "--no-block", "bramble.service"]);
+  if (supervisor === "systemd" && process.env["NOTIFY_SOCKET"])
+    await runCommand(["systemctl", "restart", "--no-block", "bramble.service"]);
   else process.kill(process.pid, "SIGTERM");
 }
 
