@@ -25,6 +25,7 @@ const outagesMax = 3;
 /** The share of a trial's limit for which the board must be well without a break. */
 const steadyShare = 1 / 6;
 const steadyMsMax = 30_000;
+const secretsMax = 64;
 const messageLengthMax = 400;
 
 const unreachable: Failure = { reason: "Unreachable", message: "it reached no voter with the change" };
@@ -65,7 +66,7 @@ export class TrialRunner {
       hasSequel,
       outages,
     };
-    const secrets = [...new Set([...this.#book.record.secrets, ...listSecretNames(order.settings)])];
+    const secrets = [...new Set([...this.#book.record.secrets, ...listSecretNames(order.settings)])].slice(-secretsMax);
     await this.#book.save({ trial, secrets });
     log.info("trying new settings", { fields: changes.map(({ field }) => field) });
     this.#wellSinceMs = undefined;

@@ -38,7 +38,7 @@ export type SettingsAnswer = z.infer<typeof answerSchema>;
 
 const reportSchema = z.object({
   answers: z.array(answerSchema),
-  /** The Secrets whose Wi-Fi passwords the board has ever stored. */
+  /** The latest Secrets whose Wi-Fi passwords the board has stored. */
   secrets: z.array(z.string()).optional(),
 });
 export type SettingsReport = z.infer<typeof reportSchema>;

@@ -123,8 +123,11 @@ describe("turns", () => {
     const two = makeFleet("v1 v2 v3", only("v2"), only("v3"));
     two.plan();
     expect(two.objects.map(({ status }) => status.turns)).toEqual([["v2"], undefined]);
-    for (const trouble of [{ restarting: ["v3"] }, { away: ["v3"] }])
-      expect(Object.assign(makeFleet("v1 v2 v3", only("v2")), trouble).plan().turns).toBeUndefined();
+    for (const trouble of ["restarting", "away"] as const) {
+      const fleet = makeFleet("v1 v2 v3", only("v2"));
+      fleet[trouble] = ["v3"];
+      expect(fleet.plan().turns).toBeUndefined();
+    }
   });
 
   it("go to a voter for a harmless change although another is away", () => {

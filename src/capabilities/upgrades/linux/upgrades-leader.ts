@@ -9,7 +9,7 @@ import { type UpgradePorts, upgradeController } from "../leader/reconcile.ts";
 /** How many log entries a caught-up voter may lag, since entries are in flight while clients write. */
 const lagMax = 100;
 
-/** No voter restarts while `mayLoseLink` is true of another. */
+/** While `mayLoseLink` is true of a board, its pods are evicted later, and if it votes, no other voter restarts. */
 export function upgradesLeader(leader: Leader, mayLoseLink: (board: string) => boolean): ControllerExtension {
   const { replicated: store } = leader;
   const ports: UpgradePorts = {
@@ -20,7 +20,10 @@ export function upgradesLeader(leader: Leader, mayLoseLink: (board: string) => b
       if (next !== undefined) await store.transferLeadership(next.id, signal);
     },
   };
-  return { controllers: [upgradeController(leader, ports)], hooks: { mayRestartSlowly: mayBeOnTrial } };
+  return {
+    controllers: [upgradeController(leader, ports)],
+    hooks: { mayRestartSlowly: (node) => mayBeOnTrial(node) || mayLoseLink(node.metadata.name) },
+  };
 }
 
 export function listVoters({ replicated: { members, progress, self } }: Leader): readonly Voter[] {
