@@ -32,6 +32,7 @@ function makeFleet(names: string, ...specs: object[]) {
     states: {} as Record<string, SettingsAnswer["state"]>,
     away: [] as string[],
     old: [] as string[],
+    silent: [] as string[],
     restarting: [] as string[],
     steadyMs: 0,
     secret: makeSecret("hay and straw") as ReturnType<typeof makeSecret> | undefined,
@@ -47,7 +48,10 @@ function makeFleet(names: string, ...specs: object[]) {
         });
         const conditions = [{ type: "Ready", status: fleet.away.includes(name) ? "Unknown" : "True" }];
         const declaredFeatures = fleet.old.includes(name) ? ["Upgrades"] : ownFeatures;
-        const metadata = { labels: { name }, annotations: settingsReport.entry({ answers }) };
+        const metadata = {
+          labels: { name },
+          annotations: fleet.silent.includes(name) ? {} : settingsReport.entry({ answers }),
+        };
         return makeNode(name, { metadata, status: { conditions, declaredFeatures, nodeInfo: { bootID } } });
       }),
     /** Plans twice, as the leader does after its own write. Returns the first object's status. */
@@ -63,6 +67,7 @@ function makeFleet(names: string, ...specs: object[]) {
           restarting: fleet.restarting,
           explainReboot: () => undefined,
           steadyMs: () => fleet.steadyMs,
+          orderedMs: () => fleet.steadyMs,
           timeMs: 0,
           zones: runtimeTimeZone,
           now: "2026-01-01T00:00:00Z",
@@ -89,6 +94,14 @@ describe("turns", () => {
     const fleet = makeFleet("v1 v2 v3 a b c d e f g h i", metered);
     expect(fleet.finish()).toEqual(["a", "b c", "d e f", "g h i", "v2", "v3", "v1"]);
     expect(fleet.plan().conditions).toContainEqual(expect.objectContaining({ type: "Applied", status: "True" }));
+  });
+
+  it("wait a while for all answers, so that the quickest board is not the first", () => {
+    const fleet = makeFleet("v1 a b", metered);
+    fleet.silent = ["a"];
+    expect(fleet.plan().turns).toBeUndefined();
+    fleet.steadyMs = 30_000;
+    expect(fleet.plan().turns).toEqual(["b"]);
   });
 
   it("end with a board that has gone back, until a higher attempt", () => {

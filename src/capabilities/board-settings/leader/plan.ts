@@ -35,6 +35,8 @@ export interface SettingsView extends Pick<FleetState, "nodes" | "voters" | "tim
   readonly explainReboot: (board: string) => string | undefined;
   /** How long this leader has seen the board's answers and its connection unchanged. */
   readonly steadyMs: (board: string) => number;
+  /** How long this leader has seen the status of the object with its present version. */
+  readonly orderedMs: (object: BoardSettings) => number;
   /** The date for conditions. */
   readonly now: string;
 }
@@ -56,6 +58,8 @@ interface JudgedBoard {
 
 /** A board that is away needs one limit to give up, and another to tell an outage from a bad change. */
 const awaitedLimits = 3;
+/** How long the stages wait for all boards to answer a new version. Otherwise the quickest, perhaps a voter, would be the first. */
+const answerMsMax = 30_000;
 const remedy = "correct the settings, or raise spec.attempt";
 
 /** A voter gets a turn only if no other had one in the previous state either. So the statuses may be written in any order. */
@@ -140,6 +144,8 @@ function stageBoards(object: BoardSettings, version: string, boards: readonly Ju
   const settings = readRolloutSettings({ metadata: { ...metadata, annotations }, spec: {} }, view.findPolicy);
   const closedFor = createHoursCheck(settings.hours, view.timeMs, view.zones);
   const isInHours = (node: Node) => closedFor(node) === undefined;
+  const isNew = status.version !== version || view.orderedMs(object) < answerMsMax;
+  const awaitsAnswers = isNew && boards.some(({ standing }) => standing.readiness === "unaware");
   const staged = boards
     .filter(({ standing }) => standing.state !== "Unable" && standing.state !== "Conflict")
     .map((board) => ({
@@ -147,7 +153,7 @@ function stageBoards(object: BoardSettings, version: string, boards: readonly Ju
       node: board.node,
       state: toStagedState(board),
       isOnline: board.isTrying || isConnected(board.node),
-      isInHours: isInHours(board.node),
+      isInHours: isInHours(board.node) && !awaitsAnswers,
       succeededMs: view.steadyMs(board.name),
     }));
   const begun = (status.version === version ? status.stages : undefined) ?? [];

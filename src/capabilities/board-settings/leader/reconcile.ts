@@ -34,7 +34,8 @@ export function boardSettingsLeader(context: LeaderContext, listVoters: () => re
   const upgrades = informers.for(upgradeResource);
   const reboots = informers.for(rebootResource);
   const statusWriter = new StatusWriter(context, boardSettingsResource);
-  const stopwatches = new Stopwatches();
+  const boardWatches = new Stopwatches();
+  const versionWatches = new Stopwatches();
 
   async function reconcile(_key: string, signal: AbortSignal): Promise<Outcome> {
     const objects = settings.cache
@@ -46,6 +47,8 @@ export function boardSettingsLeader(context: LeaderContext, listVoters: () => re
       boards,
       ([name, node]) => [name, `${isConnected(node)} ${node.metadata.annotations?.[settingsAnnotation]}`] as const,
     );
+    const versions = objects.map(({ metadata, status }) => [`${metadata.uid}`, `${status.version}`] as const);
+    const versionMs = versionWatches.update(versions, clock.monotonicMs());
     const plans = planSettings({
       objects,
       nodes: boards,
@@ -57,7 +60,8 @@ export function boardSettingsLeader(context: LeaderContext, listVoters: () => re
         const status = reboots.cache.get(rebootName(board))?.status;
         return status?.boards?.[0]?.message ?? status?.message;
       },
-      steadyMs: stopwatches.update(states, clock.monotonicMs()),
+      steadyMs: boardWatches.update(states, clock.monotonicMs()),
+      orderedMs: ({ metadata }) => versionMs(`${metadata.uid}`),
       timeMs: context.timeMs(),
       zones: context.timeZones,
       now: formatTime(clock.now()),

@@ -10,7 +10,6 @@ import { trialPathsOf } from "../../../cli/configuration-file.ts";
 import { ignoreMissing } from "../../../lib/errors.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { sameJson } from "../../../lib/same-json.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
 import type { Setter } from "../board/ports.ts";
 import type { BoardConfig } from "../contract/settings.ts";
 import { readMode, readText, removeFile, replaceFile } from "./system-files.ts";
@@ -25,6 +24,7 @@ export function configSetter(started: StartedConfiguration | undefined): Setter<
   const { path = "", values = {}, flagged = [], mistakes = {} } = started ?? {};
   const paths = trialPathsOf(path);
   const readOwn = async () => (await readFile(path).catch(ignoreMissing)) ?? Buffer.alloc(0);
+  const editOwn = async (config: BoardConfig) => (await loadParsers()).withValues(await readOwn(), config);
   const removeCopies = async () => {
     for (const each of Object.values(paths)) await removeFile(each);
   };
@@ -44,7 +44,7 @@ export function configSetter(started: StartedConfiguration | undefined): Setter<
     },
     async apply(config) {
       await removeCopies();
-      await replaceFile(paths.offered, await withValues(await readOwn(), config), 0o600);
+      await replaceFile(paths.offered, await editOwn(config), 0o600);
     },
     async findDifference(config, change) {
       const keys = Object.keys(config);
@@ -61,7 +61,7 @@ export function configSetter(started: StartedConfiguration | undefined): Setter<
     },
     async keep(config) {
       const target = (await realpath(path).catch(ignoreMissing)) ?? path;
-      await replaceFile(target, await withValues(await readOwn(), config), (await readMode(target)) ?? 0o644);
+      await replaceFile(target, await editOwn(config), (await readMode(target)) ?? 0o644);
       await removeCopies();
     },
     undo: removeCopies,
@@ -78,21 +78,8 @@ function parseWanted(config: BoardConfig): Promise<Values> {
 }
 
 /** The parsers are imported late, because most settings do not need them. */
-async function parseFile(file: Uint8Array, name: string): Promise<Values> {
-  const { parseConfiguration } = await import("../../../cli/configuration.ts");
-  const read = parseConfiguration(file);
-  if (read.kind === "read") return read.value;
-  // The mistake's own text may quote the password of a proxy.
-  throw new Error(`${name} has a mistake in line ${read.mistakes[0]?.line}: see \`bramble config check\` on the board`);
-}
+const loadParsers = () => import("./config-text.ts");
 
-/** Keeps the file's comments and its other keys. */
-async function withValues(file: Uint8Array, config: BoardConfig): Promise<string> {
-  const { parseDocument } = await import("yaml");
-  const text = textOfBytes(file).replaceAll(/\r\n?/g, "\n");
-  const document = parseDocument(text);
-  // A file with only comments and a `---` has the value null.
-  if (document.toJS() === null) document.contents = null;
-  for (const [key, value] of Object.entries(config)) if (value !== undefined) document.set(key, value);
-  return document.toString({ lineWidth: 0 });
+async function parseFile(file: Uint8Array, name: string): Promise<Values> {
+  return (await loadParsers()).parseValues(file, name);
 }
