@@ -14,7 +14,12 @@ const bytewise = "latin1";
 /** Matches a CRI log entry: `2026-01-02T08:49:05.123456789+05:45 stdout F text`. `P` marks a partial line. */
 const textEntry = /^\0*(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)) (stdout|stderr) ([FP]) /;
 
-type Options = Omit<RuntimeLogOptions, "follow">;
+export const gapNotice = "[lines are missing here: the container wrote faster than this log was read]\n";
+
+/** Gets the time of each line, and returns whether lines are missing before it. */
+export type GapCheck = (time: string) => boolean;
+
+type Options = Omit<RuntimeLogOptions, "follow"> & { readonly isAfterGap?: GapCheck | undefined };
 type Chunks = AsyncIterable<Uint8Array>;
 
 interface Line {
@@ -45,10 +50,14 @@ export async function* readLog(written: () => Chunks, options: Options, entries:
     for await (const lines of parseLogLines(written(), options)) skipped += lines.length;
     skipped = Math.max(0, skipped - options.tailLines);
   }
+  const stamp = (time: string) => (options.timestamps ? `${toUtcTimestamp(time)} ` : "");
+  let lastTime = "";
   for await (const lines of parseLogLines(entries, options)) {
     const shown = lines.slice(skipped).map(({ time, log }) => {
+      const notice = options.isAfterGap?.(time) ? `${stamp(lastTime)}${gapNotice}` : "";
       const end = log.endsWith("\n") || options.isVerbatim === true ? "" : "\n";
-      return `${options.timestamps ? `${toUtcTimestamp(time)} ` : ""}${log}${end}`;
+      lastTime = time;
+      return `${notice}${stamp(time)}${log}${end}`;
     });
     skipped = Math.max(0, skipped - lines.length);
     if (shown.length > 0) yield Buffer.from(shown.join(""), bytewise);

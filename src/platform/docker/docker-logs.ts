@@ -1,6 +1,7 @@
 /** Streams a container's logs from the engine, without holding a whole log in memory. */
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
+import { RotationWatch } from "../../agent/logs/rotation-watch.ts";
 import type { RuntimeLogOptions } from "../../agent/ports/runtime.ts";
 import { FrameReader } from "./demultiplex.ts";
 import { dial } from "./dial.ts";
@@ -14,7 +15,7 @@ export async function openLogs(
   options: RuntimeLogOptions,
   abortSignal: AbortSignal,
 ): Promise<AsyncIterable<Uint8Array>> {
-  const { Config: config } = await docker.getContainer(id).inspect();
+  const { Config: config, LogPath: path } = await docker.getContainer(id).inspect();
   const query = {
     stdout: true,
     stderr: true,
@@ -26,7 +27,7 @@ export async function openLogs(
   };
   const answer = await requestLogStream(docker, { path: `/containers/${id}/logs?`, query, abortSignal });
   const chunks = translateStreamErrors(answer);
-  return config.Tty ? chunks : decodeLogLines(chunks, options);
+  return config.Tty ? chunks : decodeLogLines(chunks, options, path);
 }
 
 /** Passes the stream through, and converts a lost connection to `RuntimeUnavailableError`. */
@@ -41,9 +42,11 @@ async function* translateStreamErrors(answer: AsyncIterable<Uint8Array>): AsyncG
 async function* decodeLogLines(
   answer: AsyncIterable<Uint8Array>,
   options: RuntimeLogOptions,
+  path: string,
 ): AsyncGenerator<Uint8Array> {
   const reader = new FrameReader();
-  const lines = new LogLines(options);
+  using watch = options.follow ? new RotationWatch(path) : undefined;
+  const lines = new LogLines({ ...options, isAfterGap: watch && ((time) => watch.isAfterGap(time)) });
   for await (const chunk of answer) {
     const parts = reader.addChunk(chunk).flatMap((frame) => lines.convertFrame(frame));
     if (parts.length > 0) yield Buffer.concat(parts);

@@ -7,6 +7,7 @@ import { plainContainer } from "../../../test/support/agent/plain-container.ts";
 import { conformanceImage } from "../../../test/support/agent/runtime-conformance.ts";
 import { eventually } from "../../../test/support/lib/eventually.ts";
 import { repetitions } from "../../../test/support/repetitions.ts";
+import { gapNotice } from "../../agent/logs/log-file.ts";
 import type { RuntimeContainerSpec, RuntimeLogOptions, RuntimeSession } from "../../agent/ports/runtime.ts";
 import { kernelDate, kernelMs } from "../../lib/dates.ts";
 import { detectEngine, engineSocketPath } from "./engine-socket.ts";
@@ -295,6 +296,23 @@ describe("a container's log on the engine", () => {
     const kept = await logOf(id);
     expect(kept.length).toBeLessThan(count * 85);
     expect(kept.endsWith(`${count - 1} ${"x".repeat(80)}\n`)).toBe(true);
+  });
+
+  it("says where a slow follower has missed files", async () => {
+    // Each of the eight bursts fills about a file, while the follower reads nothing.
+    const bursts = "for i in 1 2 3 4 5 6 7 8; do yes $(printf %01000d $i) | head -n 1000; sleep 0.6; done";
+    const script = `echo first; until [ -e /dev/shm/go ]; do sleep 0.1; done; ${bursts}; : >/dev/shm/done; echo last; sleep 600`;
+    const id = await begin(script, { logFileBytesMax: 500_000 });
+    const following = { follow: true, tailLines: undefined, sinceMs: undefined, timestamps: false };
+    let text = "";
+    for await (const chunk of runtime.logs(id, following, signal)) {
+      if (text === "")
+        await runtime.exec(id, sh(": >/dev/shm/go; until [ -e /dev/shm/done ]; do sleep 0.1; done"), 60_000);
+      text += Buffer.from(chunk).toString();
+      if (text.endsWith("last\n")) break;
+    }
+    expect(text.split("\n").length).toBeLessThan(8_000);
+    expect(text.includes(`\n${gapNotice}`)).toBe(true);
   });
 
   it("is read as it comes: memory stays flat", async () => {

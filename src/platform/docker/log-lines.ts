@@ -3,6 +3,7 @@
  * stored in pieces, each with a timestamp, and the last without its line feed. And after a log rotation, a client that
  * follows the log receives the start of the new file twice.
  */
+import { type GapCheck, gapNotice } from "../../agent/logs/log-file.ts";
 import { fnv1a } from "../../lib/fnv.ts";
 import type { EngineFrame } from "./demultiplex.ts";
 
@@ -22,6 +23,7 @@ export interface LineOptions {
   readonly follow: boolean;
   readonly timestamps: boolean;
   readonly isVerbatim?: boolean;
+  readonly isAfterGap?: GapCheck | undefined;
 }
 
 interface Place {
@@ -69,7 +71,8 @@ export class LogLines {
 
   /** Converts one log entry to the bytes to output. */
   convertFrame({ channel, bytes: entry, isFailure }: EngineFrame): Uint8Array[] {
-    if (isFailure) return this.#options.timestamps ? [this.#last.subarray(0, stampBytes), damaged] : [damaged];
+    const before = this.#last;
+    if (isFailure) return this.#formatNotice(damaged, before);
     const place = this.#places[channel];
     const bytes = withTimeInUtc(entry);
     this.#last = bytes;
@@ -80,7 +83,13 @@ export class LogLines {
     place.isInLine = !hasEnd && text.length >= pieceBytes;
     if (place.isRepeated) return [];
     const part = isStart && this.#options.timestamps ? bytes : text;
-    return hasEnd || place.isInLine || this.#options.isVerbatim === true ? [part] : [part, lineFeed];
+    const parts = hasEnd || place.isInLine || this.#options.isVerbatim === true ? [part] : [part, lineFeed];
+    const isAfterGap = isStart && this.#options.isAfterGap?.(place.stamp.trimEnd());
+    return isAfterGap ? [...this.#formatNotice(Buffer.from(gapNotice), before), ...parts] : parts;
+  }
+
+  #formatNotice(text: Uint8Array, entryBefore: Uint8Array): Uint8Array[] {
+    return this.#options.timestamps ? [entryBefore.subarray(0, stampBytes), text] : [text];
   }
 }
 

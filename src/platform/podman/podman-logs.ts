@@ -5,6 +5,7 @@
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { readLog } from "../../agent/logs/log-file.ts";
+import { RotationWatch } from "../../agent/logs/rotation-watch.ts";
 import type { RuntimeLogOptions } from "../../agent/ports/runtime.ts";
 import { ignoreMissing } from "../../lib/errors.ts";
 
@@ -42,7 +43,9 @@ export async function* readPodmanLog(
 
   try {
     const written = () => readChunksFrom(first, 0);
-    yield* readLog(written, options, options.follow ? followFile(first) : written());
+    using watch = options.follow ? new RotationWatch(path) : undefined;
+    const isAfterGap = watch && ((time: string) => watch.isAfterGap(time));
+    yield* readLog(written, { ...options, isAfterGap }, options.follow ? followFile(first) : written());
   } finally {
     await file.close();
   }
