@@ -40,7 +40,7 @@ const bridges = {
     );
     return broker.endpoint.port;
   },
-  async Bramble(destinationPort: number): Promise<number> {
+  async Bramble(destinationPort: number, received = ["down/#", "both/#"]): Promise<number> {
     const directory = await mkdtemp(join(tmpdir(), "bramble-bridge-"));
     const toRoutes = (...topics: string[]) => topics.map((topic) => ({ topic, prefix: "farm/" }));
     const bridge = await openBridge({
@@ -50,7 +50,7 @@ const bridges = {
       settings: {
         destination: { url: `mqtt://${address}:${destinationPort}`, clientId: "shed" },
         send: toRoutes("up/#", "both/#"),
-        receive: toRoutes("down/#", "both/#"),
+        receive: toRoutes(...received),
         stateTopic,
         keep: { bytes: 2 ** 23, ageMs: 3_600_000, inMemory: false },
       },
@@ -223,7 +223,7 @@ describe.each(["Mosquitto", "Bramble"] as const)("a bridge of %s", (kind) => {
     );
   });
 
-  it("subscribes again at a destination that has forgotten everything", async () => {
+  it("subscribes again, and repeats its retained messages, at a destination that has forgotten everything", async () => {
     const { destination, pod, settle } = await start();
     await pod.publish("up/mode", "dry", retained);
     await settle();
@@ -232,6 +232,32 @@ describe.each(["Mosquitto", "Bramble"] as const)("a bridge of %s", (kind) => {
     const hub = await openEnd(destination.endpoint.port, "farm/");
     await passMarker(hub, pod, "down");
     await passMarker(pod, hub, "up");
-    expect(await hub.listRetained()).toEqual(choose({ Mosquitto: ["up/mode=dry retained"], Bramble: [] }));
+    expect(await hub.listRetained()).toEqual(["up/mode=dry retained"]);
   });
+});
+
+it("a bridge that only sends repeats its retained messages for a destination that has lost them, and for no other", async () => {
+  const destination = await startMosquitto();
+  const door = await Door.open(destination.endpoint.port);
+  onTestFinished(() => door.close());
+  let hub = await openEnd(destination.endpoint.port, "farm/");
+  const pod = await openEnd(await bridges.Bramble(door.port, []), "");
+  for (const text of ["wet", "dry"]) await pod.publish("up/mode", text, retained);
+  for (const text of ["set", ""]) await pod.publish("up/removed", text, retained);
+  await pod.publish("other/mode", "local", retained);
+  await passMarker(pod, hub, "up");
+
+  await destination.kill();
+  await destination.restart();
+  hub = await openEnd(destination.endpoint.port, "farm/");
+  await expect.poll(() => hub.listRetained(), patiently).toEqual(["up/mode=dry retained"]);
+  await passMarker(pod, hub, "up");
+  hub.take();
+
+  door.shut();
+  door.reopen();
+  // The second marker is queued after the new connection has begun.
+  await passMarker(pod, hub, "up");
+  await passMarker(pod, hub, "up");
+  expect(hub.take()).toEqual([]);
 });

@@ -17,7 +17,7 @@ import { RestoredBacklogs } from "./restored-backlogs.ts";
 const loopShare = new LoopShare(systemClock, () => performance.eventLoopUtilization().active);
 
 export interface BridgeOptions
-  extends Omit<ForwarderOptions, "deliver">,
+  extends Omit<ForwarderOptions, "deliver" | "listRetained">,
     Pick<PodListenerOptions, "findPod" | "onProblem"> {
   /** The kernel's boot id. It tells a power cut from a restart of the process, which the pods survive. */
   readonly bootId?: string;
@@ -56,7 +56,12 @@ export async function openBridge(options: BridgeOptions): Promise<OpenBridge> {
   const savedState = await stateFile.read().catch(() => "");
   const savedWills = await willsFile.read().catch(() => "");
   let deliver = (_: BridgeMessage) => false;
-  const forwarder = await openForwarder({ ...options, deliver: (message) => deliver(message) });
+  let retained: LocalBroker["retained"] | undefined;
+  const forwarder = await openForwarder({
+    ...options,
+    deliver: (message) => deliver(message),
+    listRetained: () => retained?.all ?? [],
+  });
   const broker = new LocalBroker({
     clock,
     forwarder,
@@ -70,6 +75,7 @@ export async function openBridge(options: BridgeOptions): Promise<OpenBridge> {
   if (savedWills !== undefined && !restoreWills(broker, savedWills, bootId))
     reportProblem("the last wills were lost, because their file is damaged");
   deliver = (message) => broker.deliverCommand(message);
+  retained = broker.retained;
   forwarder.offerWaitingCommands();
   const restored = new RestoredBacklogs({
     directory,

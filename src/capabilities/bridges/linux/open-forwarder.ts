@@ -19,10 +19,12 @@ import {
 import { OriginProperties } from "../board/origin-properties.ts";
 import { findRoute } from "../board/routes.ts";
 import type { ArrivedMessage } from "../board/stored-group.ts";
+import type { RoutedMessage } from "./broker/routed-message.ts";
 import { CommandInbox, limitInbox } from "./destination/command-inbox.ts";
 import { CommandReceiver } from "./destination/command-receiver.ts";
 import { DestinationLink } from "./destination/destination-link.ts";
 import type { ResolveHost } from "./destination/open-stream.ts";
+import { RetainedRepeater } from "./destination/retained-repeater.ts";
 import { SessionRecord } from "./destination/session-record.ts";
 import { type ForwarderPorts, systemPorts } from "./forwarder-ports.ts";
 import { describeDiskError } from "./queue/disk-error.ts";
@@ -48,6 +50,8 @@ export interface ForwarderOptions {
   readonly ports?: ForwarderPorts;
   /** Publishes a command to the pods. Returns whether any subscription has matched. */
   readonly deliver: (message: BridgeMessage) => boolean;
+  /** The local broker's retained messages: the same objects that `append` has got. */
+  readonly listRetained?: () => Iterable<RoutedMessage>;
 }
 
 /** Refusals and disk errors are noted where they occur, with their details. */
@@ -72,6 +76,7 @@ interface Queues {
   readonly inbox: CommandInbox;
   readonly receiver: CommandReceiver;
   readonly record: SessionRecord;
+  readonly repeater: RetainedRepeater;
 }
 
 /** Opens the queues and begins to connect. Rejects if the directory cannot be made or read. */
@@ -125,17 +130,31 @@ class DiskForwarder implements Forwarder {
     const record = await SessionRecord.open({ directory, files: this.#ports, clock, errors });
     const settings = () => this.#settings;
     const receiver = new CommandReceiver({ record, backlog, inbox, settings, clock, errors });
-    this.#queues = { backlog, parked, commands, inbox, receiver, record };
+    const repeater = new RetainedRepeater({
+      listRetained: this.#options.listRetained ?? (() => []),
+      settings,
+      backlog,
+      hasSpaceFor: (bytes) => this.hasSpaceFor(bytes),
+      append: (message) => this.#store(message),
+      clock,
+    });
+    this.#queues = { backlog, parked, commands, inbox, receiver, record, repeater };
     if (backlog.mayHaveLostMemory) errors.note(lostMemoryText);
     this.#replaceLink();
   }
 
-  async append(message: BridgeMessage): Promise<void> {
+  append(message: BridgeMessage): Promise<void> {
+    const storing = this.#store(message, () => this.#link?.noteArrival());
+    return message.retain ? this.#queues.repeater.track(message, storing) : storing;
+  }
+
+  /** Only a new message counts as an arrival, which may leave faster than a backlog. */
+  async #store(message: BridgeMessage, noteArrival?: () => void): Promise<void> {
     const { backlog, receiver } = this.#queues;
     const route = findRoute(this.#settings.send, message.topic);
     if (route === undefined) return;
     if (this.#origin.hasPassedHere(message.properties)) return backlog.countDrops("looped", 1);
-    this.#link?.noteArrival();
+    noteArrival?.();
     try {
       await backlog.append({ ...message, prefix: route.prefix, arrival: this.#arrivals.stampArrival() });
     } catch (error) {
@@ -203,6 +222,7 @@ class DiskForwarder implements Forwarder {
     this.#isClosed = true;
     this.#replaceLink();
     await this.#linkChange;
+    await this.#queues.repeater.stop();
     await Promise.all([
       this.#queues.backlog.close(),
       this.#queues.parked.close(),
@@ -267,6 +287,7 @@ class DiskForwarder implements Forwarder {
         queue: this.#queues.backlog,
         parked: this.#queues.parked,
         receiver: this.#queues.receiver,
+        repeater: this.#queues.repeater,
         settings: () => this.#settings,
         arrivals: this.#arrivals,
         origin: this.#origin,

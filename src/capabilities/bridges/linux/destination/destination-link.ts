@@ -7,6 +7,7 @@ import type { CommandReceiver } from "./command-receiver.ts";
 import { ConnectionEnd, describeEnd } from "./connection-end.ts";
 import { DestinationConnection, type Will } from "./destination-connection.ts";
 import type { openStream, ResolveHost } from "./open-stream.ts";
+import type { RetainedRepeater } from "./retained-repeater.ts";
 import { SendPolicy } from "./send-policy.ts";
 import { StateTopic } from "./state-topic.ts";
 
@@ -30,6 +31,7 @@ export interface LinkOptions extends Omit<SenderOptions, "onSent" | "onProgress"
   readonly resolve: ResolveHost;
   readonly openStream: typeof openStream;
   readonly receiver: CommandReceiver;
+  readonly repeater: RetainedRepeater;
 }
 
 interface Attempt {
@@ -169,7 +171,7 @@ export class DestinationLink {
 
   /** Returns the accepted connection, or the reason why the destination has not accepted it. Throws if it is unreachable. */
   async #tryVersion(version: 4 | 5, will: Will | undefined): Promise<DestinationConnection | ConnectionEnd> {
-    const { destination, resolve, clock, settings, receiver } = this.#options;
+    const { destination, resolve, clock, settings, receiver, repeater } = this.#options;
     const { signal: stopSignal } = this.#stopping;
     stopSignal.throwIfAborted();
     const closing = new AbortController();
@@ -184,7 +186,7 @@ export class DestinationLink {
         stream,
         destination,
         version,
-        sessionSeconds: receive.length === 0 ? 0 : keptSeconds,
+        sessionSeconds: receive.length > 0 || repeater.hasMessages ? keptSeconds : 0,
         keepAliveSeconds: this.#timing.keepAliveSeconds,
         will,
         commandBytesMax: messageBytesMax,
@@ -200,6 +202,7 @@ export class DestinationLink {
       );
       if (end === undefined) receiver.noteSession(destination, connection.session);
       else if (end.kind === "closed" || end.kind === "silent") receiver.noteUnansweredConnect();
+      if (end === undefined && !connection.session.isPresent) repeater.noteNewSession();
       return end ?? connection;
     } catch (error) {
       close();
