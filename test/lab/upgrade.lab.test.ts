@@ -124,7 +124,8 @@ it("upgrades the boards that are there, the leader last, and restarts no contain
 
 it("a board that was away catches up, and then the fleet lets go of the release", async () => {
   await lab.plug("b5");
-  await expect.poll(() => lab.kubectl(["get", "upgrade", "fleet"]), { timeout: 90_000 }).toContain("5 of 5 boards run");
+  // The status names the board's step and what it waits for, so a failure shows where it stood.
+  await expect.poll(() => bramble("upgrade status"), { timeout: 90_000 }).toContain("5 of 5 boards run");
   await expect.poll(() => lab.kubectl(["get", "loadedimages", "-o", "name"])).toBe("");
 });
 
@@ -132,4 +133,12 @@ it("goes back without a download", async () => {
   expect(await bramble("upgrade back")).toContain("5 of 5 boards are without 1.1.0");
   expect(await versions()).toBe("1.0.0 1.0.0 1.0.0 1.0.0 1.0.0");
   expect(await containers(boards)).toEqual(running);
+});
+
+it("a board reports the key that it was given by hand", async () => {
+  await lab.on("b4")([brambleProgram, "upgrade", "trust", "--local", `${scratch}/next.pub`]);
+  const key = readFileSync(`${scratch}/next.pub`, "utf8").trim().split("\n").at(-1);
+  const report = () =>
+    lab.kubectl(["get", "node", "b4", "-o", "jsonpath={.metadata.annotations.bramble\\.io/upgrade}"]);
+  await expect.poll(report, { timeout: 60_000 }).toContain(key);
 });

@@ -1,8 +1,9 @@
 /** Starts the upgrade and reboot code once the board has an order or trusted keys, as it always has in a trial. */
 
-import { existsSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import { makeSpaceService, podsService } from "../../../agent/agent-services.ts";
+import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
 import { Lazy } from "../../../lib/lazy.ts";
 import { optional } from "../../../lib/parts/part-service.ts";
 import { definePart } from "../../../platform/board/board-part.ts";
@@ -11,6 +12,8 @@ import { findBlobService } from "../../images/contract/blob-service.ts";
 import { restartQuestionService } from "../../rollouts/contract/busy/restart-question.ts";
 
 const orderKinds = ["Upgrade", "ReleaseTrust", "Reboot"];
+/** How often the board looks whether `bramble upgrade trust --local` has replaced its keys. */
+const keysCheckMs = 9 * pulseMs;
 
 export const upgradePart = definePart({
   name: "upgrade",
@@ -21,11 +24,34 @@ export const upgradePart = definePart({
     openRestartQuestion: restartQuestionService,
   },
   start(context) {
-    const hasKeys = existsSync(join(context.board.directory.path, keptKeysFile));
+    const { board, clock, onError } = context;
+    const readKeysVersion = () => readFileVersion(join(board.directory.path, keptKeysFile));
+    let keysVersion = readKeysVersion();
     const work = new Lazy(async () => (await import("./upgrade-work.ts")).startUpgradeWork(context));
     context.desired.slice.follow(({ objects }) => {
-      if (hasKeys || objects.some(({ kind }) => orderKinds.includes(kind))) work.start(context.onError);
+      if (keysVersion !== undefined || objects.some(({ kind }) => orderKinds.includes(kind))) work.start(onError);
     });
-    return work;
+    const checkKeys = () => {
+      cancelCheck = clock.after(msUntilNextInterval(clock, keysCheckMs), checkKeys);
+      const before = keysVersion;
+      keysVersion = readKeysVersion();
+      if (keysVersion !== before) work.get().then((loop) => loop.wake(), onError);
+    };
+    let cancelCheck = clock.after(keysCheckMs, checkKeys);
+    return {
+      stop() {
+        cancelCheck();
+        return work.stop();
+      },
+    };
   },
 });
+
+/** Undefined for a file that is missing, or on a disk that fails. */
+function readFileVersion(path: string): number | undefined {
+  try {
+    return statSync(path, { throwIfNoEntry: false })?.ctimeMs;
+  } catch {
+    return undefined;
+  }
+}

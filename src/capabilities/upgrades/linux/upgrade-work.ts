@@ -7,7 +7,8 @@ import { join } from "node:path";
 import type { BoardPods, MakeSpace } from "../../../agent/agent-services.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
-import { type BoardPartContext, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
+import type { PartLoop } from "../../../lib/parts/part-loop.ts";
+import { type BoardPartContext, startLoop } from "../../../platform/board/board-part.ts";
 import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
 import { rebootSystem } from "../../../platform/host/restart-board.ts";
 import type { FindBlob } from "../../images/contract/blob-service.ts";
@@ -35,7 +36,7 @@ type Context = BoardPartContext<{
   readonly openRestartQuestion: OpenRestartQuestion;
 }>;
 
-export async function startUpgradeWork(context: Context): Promise<RunningPart> {
+export async function startUpgradeWork(context: Context): Promise<PartLoop> {
   const { board, desired, reporter, services, facts } = context;
   const dataDir = board.directory.path;
   const unpacked = join(dataDir, "unpacked-release");
