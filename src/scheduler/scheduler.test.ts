@@ -1,9 +1,18 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
+import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
 import { SmallFleet } from "../../test/support/boards/small-fleet.ts";
-import { makePod } from "../../test/support/client/objects.ts";
+import { makeNode, makePod } from "../../test/support/client/objects.ts";
+import { ApiError } from "../api/api-error.ts";
 import { eventResource } from "../api/kinds/event.ts";
+import { nodeResource } from "../api/kinds/node.ts";
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { priorityClassResource } from "../api/kinds/scheduling/priority-class.ts";
+import { ApiClient } from "../client/api-client.ts";
+import { SharedInformers } from "../client/shared-informers.ts";
+import { runControllers } from "../controllers/start-controllers.ts";
+import { silentLogger } from "../lib/logger.ts";
+import { seededRandom } from "../lib/random.ts";
+import { schedulerController } from "./scheduler.ts";
 
 describe("pods that wait for a board", () => {
   let fleet: SmallFleet;
@@ -52,4 +61,51 @@ describe("pods that wait for a board", () => {
     const { items } = await fleet.client.list(eventResource, { namespace: "default" });
     expect(items.find(({ reason }) => reason === "Preempted")?.message).toBe("Preempted by default/vip on node b1");
   });
+});
+
+it("frees the room of a pod that was created bound, and deleted before the cache could show it", async () => {
+  const ending = new AbortController();
+  onTestFinished(() => ending.abort(new Error("the test is over")));
+  const { api, clock } = await TestApi.open();
+  const transport = api.asTransport(administrator);
+  const gap = Promise.withResolvers<void>();
+  let isGapOver = false;
+  const client = new ApiClient({
+    ...transport,
+    request: (...given) => transport.request(...given),
+    // The first watches deliver nothing, and then find their version compacted.
+    async *watch(...given) {
+      if (isGapOver) return yield* transport.watch(...given);
+      await gap.promise;
+      yield { type: "ERROR", object: ApiError.expired().toStatus() };
+    },
+  });
+  const node = await client.create(nodeResource, { ...makeNode("b1"), metadata: { name: "b1" } });
+  await client.updateStatus(nodeResource, { ...node, status: makeNode("b1").status });
+  const environment = { clock, random: seededRandom(1), log: silentLogger };
+  const context = { ...environment, client, informers: new SharedInformers(client, environment) };
+  const scheduler = schedulerController(context);
+  void runControllers(context, [scheduler], ending.signal);
+  await context.informers.whenSynced(ending.signal);
+  const makeRival = (name: string) => {
+    const nodeSelectorTerms = [{ matchFields: [{ key: "metadata.name", operator: "In", values: ["b1"] }] }];
+    const spec = {
+      affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+      tolerations: [{ operator: "Exists" }],
+      containers: [{ name: "c", image: "i", ports: [{ containerPort: 80, hostPort: 80 }] }],
+    };
+    return { ...makePod(name, { spec }), metadata: { name, namespace: "default" } };
+  };
+
+  const first = await scheduler.createBound(makeRival("first"), ending.signal);
+  expect(first.spec.nodeName).toBe("b1");
+  await client.remove(podResource, first, { gracePeriodSeconds: 0 });
+  await client.create(podResource, makeRival("second"));
+  isGapOver = true;
+  gap.resolve();
+  const boardOfSecond = async () => {
+    clock.advance(100);
+    return (await client.find(podResource, { namespace: "default", name: "second" }))?.spec.nodeName;
+  };
+  await expect.poll(boardOfSecond, { timeout: 10_000 }).toBe("b1");
 });

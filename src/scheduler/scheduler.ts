@@ -215,6 +215,12 @@ export function schedulerController(
   async function createBound(pod: Pod, signal: AbortSignal): Promise<Pod> {
     let chosen: { readonly pod: Pod; readonly board: string } | undefined;
     const forget = () => chosen && assumed.delete(chosen.pod);
+    /** If the cache has not ended the reservation, no such pod exists, and its room is free. */
+    const release = () => {
+      if (chosen === undefined || !assumed.has(chosen.pod)) return;
+      forget();
+      retryWaitingPods();
+    };
     const chooseBoard = (admitted: Pod) => {
       forget();
       const board = confirmPinnedBoard(admitted, signal);
@@ -224,10 +230,13 @@ export function schedulerController(
     };
     try {
       const created = await client.createBound(podResource, pod, chooseBoard, signal);
-      if (chosen !== undefined) recordScheduled(created, chosen.board);
+      if (chosen === undefined) return created;
+      recordScheduled(created, chosen.board);
+      // A cache that has to list the pods again never shows one that was deleted meanwhile.
+      pods.whenCaughtUp(created.metadata.resourceVersion, signal).then(release, () => {});
       return created;
     } catch (error) {
-      forget();
+      release();
       throw error;
     }
   }
