@@ -14,6 +14,7 @@ const soon = { timeout: 60_000, interval: 1_000 };
 let scratch = "";
 let lab: Lab;
 
+const secondAddress = "100.64.0.2";
 const lanAddress = (number: number) => boardAddress(lab.record.subnet, number);
 const service = (more: string) => `{image: "bramble/hello:1", restart: always, stop_grace_period: 1s, ${more}}`;
 const on = (board: string) => `deploy: {placement: {constraints: [node.hostname == ${board}]}}`;
@@ -49,6 +50,7 @@ describe("the addresses of a Compose project", { tags: "long", timeout: 180_000 
     scratch = mkdtempSync(join(tmpdir(), "bramble-addresses-"));
     await removeLab(name);
     lab = await upLab({ name, boards: 2, voters: 1, bramble: true, engines: ["b2=podman"], say: () => {} });
+    await lab.on("b2")(["sh", "-ec", `ip link add vpn0 up type bridge; ip address add ${secondAddress}/32 dev vpn0`]);
     await apply("b2");
   }, 300_000);
   afterAll(async () => {
@@ -60,6 +62,11 @@ describe("the addresses of a Compose project", { tags: "long", timeout: 180_000 
     await expect.poll(() => askFromLan(`${lanAddress(1)}:8085`), soon).toContain(toLanClient());
     expect(await lab.on("b1")(["curl", "-sS", "--max-time", "5", "http://localhost:8085/"])).toContain("from web-");
     await expect.poll(() => askFromLan(`${lanAddress(2)}:8085`), soon).toContain("from web-");
+  });
+
+  it("answers at a second address of a board that has no host port for it", async () => {
+    const ask = () => lab.on("b2")(["curl", "-sS", "--max-time", "2", `http://${secondAddress}:8085/`]);
+    await expect.poll(ask, soon).toContain("from web-");
   });
 
   it("gives services their fixed addresses, as destination and as source", async () => {

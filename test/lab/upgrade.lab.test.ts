@@ -136,7 +136,7 @@ it("goes back without a download", async () => {
 });
 
 it("a board reports the key that it was given by hand", async () => {
-  await lab.on("b4")([brambleProgram, "upgrade", "trust", "--local", `${scratch}/next.pub`]);
+  await local(`upgrade trust --local ${scratch}/next.pub --data-dir ${boardPaths(name, "b4").bramble}`);
   const key = readFileSync(`${scratch}/next.pub`, "utf8").trim().split("\n").at(-1);
   const report = () =>
     lab.kubectl(["get", "node", "b4", "-o", "jsonpath={.metadata.annotations.bramble\\.io/upgrade}"]);

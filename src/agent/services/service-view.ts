@@ -9,7 +9,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import { readAllPorts } from "../../api/services/all-ports.ts";
 import type { BoardService, BoardServiceChange, BoardServiceEndpoint } from "../../api/services/board-service.ts";
-import { isComposeName } from "../../api/services/compose-name.ts";
+import { hasComposePorts, isComposeName } from "../../api/services/compose-name.ts";
 import { findFixedLanAddress, listFixedAddresses } from "../../api/services/fixed-addresses.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import {
@@ -288,6 +288,7 @@ function toBoardService(service: Service, endpoints: readonly BoardServiceEndpoi
     healthCheckNodePort: spec.healthCheckNodePort === 0 ? undefined : spec.healthCheckNodePort,
     sourceRanges: spec.loadBalancerSourceRanges ?? [],
     ...(allPorts !== undefined && { allPorts }),
+    ...(hasComposePorts(service) && { isAtAllAddresses: true }),
     ...(isComposeName(service) && { isComposeName: true }),
     ...(metadata.annotations !== undefined && { annotations: metadata.annotations }),
     endpoints,

@@ -71,6 +71,8 @@ export interface BoardService {
   readonly sourceRanges: readonly string[];
   /** Set if the cluster IP forwards every port to one endpoint. */
   readonly allPorts?: AllPorts | undefined;
+  /** Set if a board that is among `loadBalancerIPs` also accepts traffic at its further addresses. */
+  readonly isAtAllAddresses?: boolean;
   /** Set if the Service bears the name of a Compose service. An Ingress may then name any port of its pods. */
   readonly isComposeName?: boolean;
   /** Only the annotations that boards need; the leader leaves out all others. */

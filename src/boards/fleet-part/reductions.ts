@@ -7,7 +7,7 @@ import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts"
 import type { Service } from "../../api/kinds/service.ts";
 import type { ObjectMeta } from "../../api/meta/object-meta.ts";
 import { composeProjectLabel } from "../../api/rules/applications/application-ref.ts";
-import { isComposeName } from "../../api/services/compose-name.ts";
+import { hasComposePorts, isComposeName } from "../../api/services/compose-name.ts";
 import { fixedAddressesAnnotation, listFixedAddresses } from "../../api/services/fixed-addresses.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import { contentVersion } from "../../lib/content-version.ts";
@@ -39,7 +39,7 @@ export function serviceForBoards(service: Service, hooks: readonly SliceHooks[])
   const annotations = annotationsOf(metadata, (key) => key === fixedAddressesAnnotation || keys.includes(key));
   const kept = {
     ...(mayGetEvents(service) && { uid: metadata.uid }),
-    ...(isComposeName(service) && { labels: { [composeProjectLabel]: "" } }),
+    ...((isComposeName(service) || hasComposePorts(service)) && { labels: { [composeProjectLabel]: "" } }),
     ...(Object.keys(annotations).length > 0 && { annotations }),
   };
   return buildReducedObject("v1", "Service", metadata, kept, content);

@@ -67,6 +67,7 @@ function startBoard({ holders = [], stored = "[]", isUpgraded = false }: BoardSe
     checkRules: async () => undefined,
     forwardFilter: { acceptExposed: async () => {} },
     onRefusal: () => {},
+    links: { addresses: async () => [{ link: "wlan0", address: "192.168.7.2", bits: 24, mtu: 1_500 }] },
     probes: { hasRules: async () => true },
   });
   portGate.setIsolatedPods([]);
@@ -276,4 +277,12 @@ it("IPv6 is only for ports that admit every client", async () => {
   expect(admit("192.168.1.0/24", 8080)).toEqual([]);
   expect(admit(undefined, 9090)).toEqual([]);
   expect(admit(undefined, 8080)).toEqual(["80/TCP"]);
+});
+
+it("leaves a further address of the board to a program that was there before a Compose port", async () => {
+  const board = startBoard({ holders: [{ ...nginx, address: "192.168.7.2" }] });
+  await board.apply({ ...web(), isAtAllAddresses: true });
+  expect(await board.element(atBoard)).toBe("0xb7000014");
+  expect(board.hasEverHad("addresses 192.168.7.2 . tcp . 80")).toBe(false);
+  expect(board.events).toEqual([expect.stringContaining("nginx has port 80/TCP at 192.168.7.2")]);
 });

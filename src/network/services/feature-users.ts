@@ -8,9 +8,17 @@ import { hostPortClaims, serviceClaims } from "./port-claims.ts";
 import { hostPortElements, isOnAllAddresses, serviceElements } from "./service-elements.ts";
 import { featuresUsedBy, type ServiceFeature, withoutFeatures } from "./service-features.ts";
 
-/** Describes a Service's use of features. `rules` returns the current rules, which change with the boards' addresses. */
-export function serviceFeatureUse(service: BoardService, rules: () => ForwardingRules): FeatureUser {
+/**
+ * Describes a Service's use of features. `rules` returns the current rules, which change with the boards' addresses. The
+ * load balancer also answers at the `further` addresses of this board.
+ */
+export function serviceFeatureUse(
+  service: BoardService,
+  rules: () => ForwardingRules,
+  further: readonly string[] = [],
+): FeatureUser {
   const { namespace, name, uid = "", clusterIP, externalIPs, loadBalancerIPs } = service;
+  const served = { ...service, loadBalancerIPs: [...loadBalancerIPs, ...further] };
   const hasRules = clusterIP !== undefined;
   const features = hasRules ? featuresUsedBy(service) : new Set<ServiceFeature>();
   const subject = { kind: "Service", namespace, name, uid } as const;
@@ -18,9 +26,10 @@ export function serviceFeatureUse(service: BoardService, rules: () => Forwarding
   return {
     subject,
     features,
-    claims: hasRules && ownAddress !== undefined ? serviceClaims(service, subject, ownAddress, rules()) : [],
+    claims:
+      hasRules && ownAddress !== undefined ? serviceClaims(service, subject, [ownAddress, ...further], rules()) : [],
     isExposed: hasRules && (features.has("boardPorts") || externalIPs.length + loadBalancerIPs.length > 0),
-    elementsWithout: (refused) => serviceElements(withoutFeatures(service, refused), rules()),
+    elementsWithout: (refused) => serviceElements(withoutFeatures(served, refused), rules()),
     whyPartlyServed: () =>
       service.ports
         .flatMap((port) => [

@@ -39,7 +39,7 @@ const noMark = "0x00000000";
 export function serviceClaims(
   service: BoardService,
   subject: RefusalSubject,
-  boardAddress: string,
+  [boardAddress, ...further]: readonly [string, ...string[]],
   { keptPorts, isPodAddress }: ForwardingRules,
 ): readonly PortClaim[] {
   const { endpoints, externalIPs, loadBalancerIPs, sourceRanges, externalLocal } = service;
@@ -60,7 +60,7 @@ export function serviceClaims(
       return { subject, protocol, port, address, targets, isOpen: answersAll && !hostNetworkPorts.includes(port) };
     };
     const claims: PortClaim[] = [];
-    if (isAtBoard) claims.push(toClaim(port, boardAddress));
+    if (isAtBoard) for (const address of [boardAddress, ...further]) claims.push(toClaim(port, address));
     if (nodePort !== undefined) claims.push(toClaim(nodePort, undefined));
     // A program that is the Service's own endpoint, such as a pod with `hostNetwork`, is no rival.
     const isOwn = (claim: PortClaim) =>

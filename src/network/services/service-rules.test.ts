@@ -31,6 +31,7 @@ function boardWith(table: FakeServiceTable, mayCut: () => Promise<void> = async 
     checkRules: async () => undefined,
     forwardFilter: { acceptExposed: async () => {} },
     onRefusal: (_: unknown, message: string) => void refusals.push(message),
+    links: { addresses: async () => [] },
     probes: { hasRules: async () => (await table.read()) !== undefined },
   };
   const rules = new ServiceRules({ ...leading, ...kernel, table, connections, ...partContext(clock) });

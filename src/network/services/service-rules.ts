@@ -8,10 +8,11 @@ import { hostPortsMax } from "../../api/services/port-limits.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
+import { sameJson } from "../../lib/same-json.ts";
 import { type Difference, ElementLedger } from "../element-table/element-ledger.ts";
 import { type Elements, TableMismatch, tryTableChange } from "../element-table/ports.ts";
 import { RulesRefused, refusalFaults } from "../kernel-support/ports.ts";
-import { type NetworkProbes, rulesProbeMs, stepMsMax } from "../ports.ts";
+import { type Links, type NetworkProbes, rulesProbeMs, stepMsMax } from "../ports.ts";
 import { FeatureUse, type FeatureUseOptions } from "./feature-use.ts";
 import { fixedAddressFeatureUse, hostPortFeatureUse, serviceFeatureUse } from "./feature-users.ts";
 import type { ForwardingRules } from "./forwarding-rules.ts";
@@ -23,6 +24,7 @@ import { declareChains, fullTableShape, neededChainNames, type ShapeRequest } fr
 export interface ServiceRulesOptions extends ForwardingRules, FeatureUseOptions, PartContext {
   readonly table: ServiceTable;
   readonly connections: Connections;
+  readonly links: Pick<Links, "addresses">;
   readonly probes: Pick<NetworkProbes, "hasRules">;
 }
 
@@ -47,6 +49,9 @@ export class ServiceRules {
   readonly #features: FeatureUse;
   /** The Services with fixed addresses, by key. Their elements depend on the board's pods. */
   readonly #fixed = new Map<string, BoardService>();
+  /** The Services that answer at all addresses of this board, by key, and those addresses apart from the first. */
+  readonly #everywhere = new Map<string, BoardService>();
+  #furtherAddresses: readonly string[] | undefined;
   /** The board's pods, by uid. */
   readonly #pods = new Map<string, PodAddress>();
   /** Connections that wait to be closed, one by one. Changes do not wait for that: new connections use the new rules. */
@@ -89,6 +94,7 @@ export class ServiceRules {
   update({ upserts, removes }: BoardServiceChange): void {
     for (const key of removes) {
       this.#fixed.delete(key);
+      this.#everywhere.delete(key);
       this.#features.set(key, undefined);
     }
     for (const service of upserts) {
@@ -156,9 +162,12 @@ export class ServiceRules {
 
   #setService(key: string, service: BoardService): void {
     const rules = () => this.#forwarding;
+    const isEverywhere = service.isAtAllAddresses && service.loadBalancerIPs.includes(rules().ownAddress ?? "");
+    if (isEverywhere) this.#everywhere.set(key, service);
+    else this.#everywhere.delete(key);
     if (service.fixedAddresses === undefined) {
       this.#fixed.delete(key);
-      this.#features.set(key, serviceFeatureUse(service, rules));
+      this.#features.set(key, serviceFeatureUse(service, rules, isEverywhere ? this.#furtherAddresses : []));
       return;
     }
     const pods = Array.from(this.#pods.values()).filter(({ namespace }) => namespace === service.namespace);
@@ -175,6 +184,8 @@ export class ServiceRules {
     this.#isCheckDue = false;
     try {
       if (isCheck) await this.#features.retryRefused();
+      if (this.#everywhere.size === 0) this.#furtherAddresses = undefined;
+      else if (isCheck || this.#furtherAddresses === undefined) await this.#readFurtherAddresses();
       await this.#features.updateFilter();
       await this.#options.portGate?.settle(this.#features.claims);
       await this.#updateTable(this.#ranges, isCheck);
@@ -184,6 +195,16 @@ export class ServiceRules {
       throw error;
     }
     return { faults: refusalFaults(this.#features.refusals) };
+  }
+
+  async #readFurtherAddresses(): Promise<void> {
+    const { links, ownAddress } = this.#options;
+    const further = (await links.addresses())
+      .filter(({ link, address }) => link !== "lo" && !link.startsWith("bramble") && address !== ownAddress)
+      .map(({ address }) => address);
+    if (sameJson(further, this.#furtherAddresses)) return;
+    this.#furtherAddresses = further;
+    for (const [key, service] of this.#everywhere) this.#setService(key, service);
   }
 
   async #updateTable(ranges: ShapeRequest, isCheck: boolean): Promise<void> {

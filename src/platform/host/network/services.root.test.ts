@@ -20,7 +20,9 @@ const boardAt = (n: number) => boards.board(n);
 const networkAt = (n: number) => boards.network(n);
 
 beforeAll(async () => {
-  boards = await TwoBoards.start({ a: "10.42.1.2", b: "10.42.1.3", c: "10.42.2.2" });
+  boards = await TwoBoards.start({ a: "10.42.1.2", b: "10.42.1.3", c: "10.42.2.2" }, () => ({
+    ownAddress: "10.99.0.1",
+  }));
 }, 120_000);
 
 afterAll(() => boards.stop());
@@ -139,6 +141,22 @@ describe("a Service", () => {
     await serve({ ...addresses, sourceRanges: ["10.1.0.0/16"] });
     await heard(boardAt(2).run, { at: "10.99.0.1:80" }, ["silence"]);
     await heard(boardAt(2).run, { at: "10.99.0.77:80", times: 30 }, answers);
+  });
+
+  it("answers at the board's further addresses, also at a later one, only for a Compose file's port", async () => {
+    const addAddress = (board: number, address: string) =>
+      boardAt(board).run(["ip", "address", "add", `${address}/24`, "dev", "eth0"]);
+    await addAddress(1, "10.98.0.1");
+    await addAddress(2, "10.98.0.2");
+    const balancer = { loadBalancerIPs: ["10.99.0.1"], endpoints: [endpoint("10.42.1.2")] };
+    await serve(balancer);
+    await heard(boardAt(2).run, { at: "10.98.0.1:80" }, ["ECONNREFUSED"]);
+    await serve({ ...balancer, isAtAllAddresses: true });
+    await heard(boardAt(2).run, { at: "10.98.0.1:80" }, ["a 10.98.0.2"]);
+    await addAddress(1, "10.98.0.9");
+    const askLater = () => ask(boardAt(2).run, { at: "10.98.0.9:80", times: 1 });
+    await expect.poll(askLater, { timeout: timeoutMs }).toEqual(["a 10.98.0.2"]);
+    for (const board of [1, 2]) await boardAt(board).run(["ip", "address", "flush", "to", "10.98.0.0/24"]);
   });
 
   it("keeps a client with its endpoint until that is gone", async () => {
