@@ -1,12 +1,12 @@
 /** Streams a container's logs from the engine, without holding a whole log in memory. */
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
-import { RotationWatch } from "../../agent/logs/rotation-watch.ts";
 import type { RuntimeLogOptions } from "../../agent/ports/runtime.ts";
 import { FrameReader } from "./demultiplex.ts";
 import { dial } from "./dial.ts";
 import { translateError } from "./docker-errors.ts";
 import { LogLines } from "./log-lines.ts";
+import { RotationWatch } from "./rotation-watch.ts";
 
 /** Opens a container's log as a stream. Rejects with the engine's error if the container does not exist. */
 export async function openLogs(

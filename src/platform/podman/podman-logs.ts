@@ -5,9 +5,9 @@
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { readLog } from "../../agent/logs/log-file.ts";
-import { RotationWatch } from "../../agent/logs/rotation-watch.ts";
 import type { RuntimeLogOptions } from "../../agent/ports/runtime.ts";
 import { ignoreMissing } from "../../lib/errors.ts";
+import { RotationWatch } from "../docker/rotation-watch.ts";
 
 const pollMs = 100;
 const chunkBytes = 64 * 1024;
