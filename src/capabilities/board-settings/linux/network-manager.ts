@@ -56,6 +56,11 @@ export class NetworkManager {
     return rows.find(([, type, state]) => type === wifiType && state === "activated")?.[0];
   }
 
+  /** Whether NetworkManager is on no Wi-Fi network, and is not joining one either. */
+  async isIdle(): Promise<boolean> {
+    return !(await this.#table("TYPE", "connection", "show", "--active")).flat().includes(wifiType);
+  }
+
   async scan(): Promise<readonly SeenNetwork[]> {
     const rows = await this.#table("SSID-HEX,ACTIVE", "device", "wifi", "list", "--rescan", "yes");
     return rows.map(([hex = "", active]) => ({ ssid: Buffer.from(hex, "hex").toString(), isActive: active === "yes" }));
@@ -93,6 +98,9 @@ export class NetworkManager {
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
       if (/secrets were required/i.test(error.stderr)) return "the password was not accepted";
+      // With WPA3, NetworkManager says this of a wrong password too.
+      if (/could not be found/i.test(error.stderr))
+        return "the password was not accepted, or the network did not answer";
       return /^Error: (.*?)\.?$/m.exec(error.stderr)?.[1] ?? "it did not connect in time";
     }
   }

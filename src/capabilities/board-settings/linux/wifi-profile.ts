@@ -16,16 +16,16 @@ const profileSchema = z.object({
   /** Its place in the list of networks. */
   rank: z.coerce.number().int(),
   ssid: z.string(),
-  /** The WPA2 key in hex; undefined for an open network. */
-  psk: z.string().optional(),
+  /** Undefined for an open network. A key derived from it would not do: a router that also offers WPA3 needs the password. */
+  password: z.string().optional(),
   isHidden: z.boolean(),
   /** The lines of the section `[ipv4]`. */
   ipv4: z.array(z.string()),
 });
 export type WifiProfile = z.infer<typeof profileSchema>;
 
-/** The name is written as bytes and the key in hex, so that no character in them can break the file's syntax. */
-export function renderProfile({ uuid, role, rank, ssid, psk, isHidden, ipv4 }: WifiProfile): string {
+/** The name is written as bytes, so that no character in it can break the file's syntax. A password has no control characters. */
+export function renderProfile({ uuid, role, rank, ssid, password, isHidden, ipv4 }: WifiProfile): string {
   const sections = [
     [
       "[connection]",
@@ -36,13 +36,17 @@ export function renderProfile({ uuid, role, rank, ssid, psk, isHidden, ipv4 }: W
       `autoconnect-priority=${priorities[role] - rank}`,
     ],
     ["[wifi]", "mode=infrastructure", `ssid=${Buffer.from(ssid).join(";")};`, `hidden=${isHidden}`],
-    ...(psk === undefined ? [] : [["[wifi-security]", "key-mgmt=wpa-psk", `psk=${psk}`]]),
+    ...(password === undefined ? [] : [["[wifi-security]", "key-mgmt=wpa-psk", `psk=${escapeValue(password)}`]]),
     ["[ipv4]", ...ipv4],
     ["[ipv6]", "method=auto"],
     // NetworkManager keeps these when it rewrites the file, and may write the name in another form.
     ["[user]", `bramble.role=${role}`, `bramble.rank=${rank}`, `bramble.ssid=${Buffer.from(ssid).toString("hex")}`],
   ];
   return sections.map((lines) => `${lines.join("\n")}\n`).join("\n");
+}
+
+function escapeValue(value: string): string {
+  return value.replaceAll("\\", "\\\\").replaceAll(" ", "\\s");
 }
 
 /** Returns undefined for a profile that is not Bramble's. */
@@ -57,7 +61,7 @@ export function parseProfile(text: string): WifiProfile | undefined {
     role: read("bramble.role"),
     rank: read("bramble.rank"),
     ssid: Buffer.from(read("bramble.ssid") ?? "", "hex").toString(),
-    psk: read("psk"),
+    password: read("psk")?.replace(/\\([s\\])/g, (_, escaped) => (escaped === "s" ? " " : "\\")),
     isHidden: read("hidden") === "true",
     ipv4: /^\[ipv4\]\n((?:[^[\n].*\n)*)/m.exec(text)?.[1]?.trimEnd().split("\n"),
   }).data;

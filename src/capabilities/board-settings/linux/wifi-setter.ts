@@ -4,7 +4,6 @@
  */
 import { randomUUID } from "node:crypto";
 import { z } from "zod";
-import { preSharedKey } from "../../../platform/host/network/pre-shared-key.ts";
 import type { Setter } from "../board/ports.ts";
 import type { Passwords } from "../contract/order.ts";
 import type { WifiNetwork } from "../contract/settings.ts";
@@ -45,7 +44,7 @@ export function wifiSetter(system: System): Setter<readonly WifiNetwork[], WifiC
 }
 
 function describeNetwork({ ssid, hidden = false }: WifiNetwork, password: string | null | undefined) {
-  return { ssid, isHidden: hidden, psk: typeof password === "string" ? preSharedKey(ssid, password) : undefined };
+  return { ssid, isHidden: hidden, password: password ?? undefined };
 }
 
 async function planChange(
@@ -56,8 +55,10 @@ async function planChange(
   const own = await manager.listProfiles();
   const unclaimed = new Set(own);
   const matches = networks.map((network, index) => {
-    const { ssid, psk, isHidden } = describeNetwork(network, passwords[index]);
-    const match = [...unclaimed].find((each) => each.ssid === ssid && each.psk === psk && each.isHidden === isHidden);
+    const { ssid, password, isHidden } = describeNetwork(network, passwords[index]);
+    const match = [...unclaimed].find(
+      (each) => each.ssid === ssid && each.password === password && each.isHidden === isHidden,
+    );
     if (match !== undefined) unclaimed.delete(match);
     return match;
   });
@@ -153,9 +154,12 @@ async function tendProfiles(manager: NetworkManager, isLinked: boolean): Promise
     : `it keeps ${names} beside its present network, and has not been on it with these settings yet`;
 }
 
-/** NetworkManager does not try a profile again by itself once its password was refused. */
+/**
+ * NetworkManager does not try a profile again by itself once its password was refused. Each activation by nmcli lifts that for
+ * all profiles, so the owner's get another try too.
+ */
 async function rejoin(manager: NetworkManager): Promise<void> {
   const own = await manager.listProfiles();
-  if (own.length === 0 || (await manager.findActive()) !== undefined) return;
+  if (own.length === 0 || !(await manager.isIdle())) return;
   for (const { uuid } of own) if ((await manager.activate(uuid)) === undefined) return;
 }
