@@ -1,15 +1,22 @@
 /** What happens to a board on Wi-Fi, step by step. Each step builds on those before it. */
 import { expect } from "vitest";
 import { eventually } from "./fleet.ts";
-import { lanService, nodePortOf, web } from "./manifests.ts";
+import { lanService, web } from "./manifests.ts";
 import { expectOwnSignals } from "./story.ts";
-import type { System } from "./systems.ts";
+import {
+  apply,
+  expectLanService,
+  expectNoFault,
+  expectServices,
+  inPodOn,
+  keepingPods,
+  nextHost,
+  serviceHost,
+  voter,
+} from "./wifi-checks.ts";
 import type { WifiHome } from "./wifi-home.ts";
+import { wifiSettingsStory } from "./wifi-settings-story.ts";
 import { wifiSystem as board, leasePath, routerHost, routerName } from "./wifi-system.ts";
-
-const voter = { ...board, name: "b1", host: 1 };
-const nextHost = board.host + 1;
-const serviceHost = 240;
 
 export const wifiStory: Readonly<Record<string, (home: WifiHome) => Promise<void>>> = {
   async "boots with 512 MB, zram and Avahi, and has only its Wi-Fi"({ onBoard, addressOf }) {
@@ -75,45 +82,6 @@ export const wifiStory: Readonly<Record<string, (home: WifiHome) => Promise<void
     await fleet.kubectl("delete service lan");
     await eventually(() => onBoard("ip -brief link show wlan0"), /^(?!.*PROMISC)wlan0 /);
   },
+
+  ...wifiSettingsStory,
 };
-
-async function apply({ lab }: WifiHome, manifest: string): Promise<void> {
-  await lab.kubectl(["apply", "-f", "-"], manifest);
-}
-
-function inPodOn({ fleet }: WifiHome, { name }: System, line: string): Promise<string> {
-  return fleet.inPod(`deployment/web-${name}`, line);
-}
-
-/** Each board's pod reaches the other's Service through the mesh, and the LAN reaches both at the address of the board. */
-async function expectServices(home: WifiHome, host: number): Promise<void> {
-  await eventually(() => home.fleet.kubectl(`get node ${board.name}`), " Ready ");
-  for (const [from, to] of [
-    [board, voter],
-    [voter, board],
-  ] as const) {
-    const hello = ` on ${to.name}, to `;
-    await eventually(() => inPodOn(home, from, `busybox timeout 30 wget -qO- http://web-${to.name}/`), hello);
-    await eventually(() => home.fleet.curl(`http://${home.addressOf(host)}:${nodePortOf(to)}/`), hello);
-  }
-}
-
-/** Unlike the simulated radio, a Raspberry Pi's passes on the ARP requests for that address only while it is promiscuous. */
-async function expectLanService({ fleet, addressOf, onBoard }: WifiHome): Promise<void> {
-  await eventually(() => fleet.curl(`http://${addressOf(serviceHost)}/`), ` on ${board.name}, to `);
-  await eventually(() => onBoard("ip -brief link show wlan0"), "PROMISC");
-}
-
-async function expectNoFault(onBoard: WifiHome["onBoard"]): Promise<void> {
-  await eventually(() => onBoard("bramble status"), /^(?!.*This board has).*and Ready\./s);
-}
-
-/** Expects the same containers with the same processes after `work`, and no fault. */
-async function keepingPods({ onBoard }: WifiHome, work: () => Promise<void>): Promise<void> {
-  const containers = () => onBoard("podman ps --format '{{.ID}} {{.Pid}}' | sort");
-  const before = await containers();
-  expect(before).toMatch(/^\w{12} \d+$/m);
-  await work();
-  await expectNoFault(onBoard);
-  expect(await containers()).toBe(before);
-}

@@ -5,10 +5,17 @@
  */
 import { boardTools, idleUnits, plain, type System } from "./systems.ts";
 
+export interface Network {
+  readonly ssid: string;
+  readonly password: string;
+  /** Whether it offers WPA3 beside WPA2, as newer routers do. */
+  readonly hasWpa3?: boolean;
+}
+
 const host = 53;
 /** The last part of the router's address. */
 export const routerHost = 200;
-export const firstNetwork = { ssid: "Home", password: "first password" };
+export const firstNetwork: Network = { ssid: "Home", password: "first password" };
 /** Only the router's resolver knows this name. */
 export const routerName = "router.home.arpa";
 export const accessPointPath = "/etc/router/hostapd.conf";
@@ -17,16 +24,18 @@ export const leasePath = "/etc/router/lease";
 const routerAddress = `\${LAN}.${routerHost}`;
 const leasedAddress = `\${LAN}.\${HOST}`;
 
-export const accessPointSettings = ({ ssid, password }: typeof firstNetwork) => `interface=wlan1
-bridge=lan
+const networkSettings = ({ ssid, password, hasWpa3 }: Network) => `bridge=lan
 ssid=${ssid}
-channel=1
-hw_mode=g
 wpa=2
-wpa_key_mgmt=WPA-PSK
+wpa_key_mgmt=${hasWpa3 === true ? "WPA-PSK SAE\nieee80211w=1" : "WPA-PSK"}
 rsn_pairwise=CCMP
 wpa_passphrase=${password}
 `;
+
+export function accessPointSettings(first: Network, second?: Network): string {
+  const other = second === undefined ? "" : `bss=second\nbssid=02:00:00:00:02:00\n${networkSettings(second)}`;
+  return `interface=wlan1\nchannel=1\nhw_mode=g\n${networkSettings(first)}${other}`;
+}
 
 const layRouter = `set -e
 modprobe mac80211_hwsim radios=2
