@@ -7,7 +7,7 @@ import { dnsLabel } from "../../../api/validation/names.ts";
 import { applyMergePatch } from "../../../api-machinery/patch/merge-patch.ts";
 import type { PlannedChange } from "../../../dashboard/link/planned-change.ts";
 import { FieldError, UsageError } from "../../../lib/errors.ts";
-import { isSsid, sshKeyPattern } from "../../../lib/host-settings.ts";
+import { isSsid, isWifiPassword, sshKeyPattern } from "../../../lib/host-settings.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { policyAnnotation } from "../../rollouts/contract/annotations.ts";
 import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
@@ -105,8 +105,8 @@ function readNetwork(settings: string, row: NetworkRow, index: number): WifiNetw
   const network = { ...kept, ssid, ...(hidden && { hidden }), ...(upcoming && { upcoming }) };
   if (open) return { ...network, open };
   if (password === "" && secretName !== undefined) return { ...network, secretName, ...(secretKey && { secretKey }) };
-  if (!/^([ -~]{8,63}|[\da-f]{64})$/i.test(password))
-    throw new FieldError(`wifi.${index}.password`, "Enter the network's password: 8 to 63 ASCII characters.");
+  if (!isWifiPassword(password))
+    throw new FieldError(`wifi.${index}.password`, "Enter the network's password: 8 to 63 characters.");
   return { ...network, secretName: nameSecret(settings, passwordId) };
 }
 

@@ -17,6 +17,7 @@ import {
   restartRank,
   unhealthyVoters,
 } from "../../upgrades/contract/fleet-state.ts";
+import { anotherTryCommand } from "../contract/another-try.ts";
 import { type BoardSettings, defaultTrialSeconds } from "../contract/board-settings.ts";
 import type { BoardSettingsStatus } from "../contract/board-settings-status.ts";
 import { settingsReportOf } from "../contract/order.ts";
@@ -60,7 +61,6 @@ interface JudgedBoard {
 const awaitedLimits = 3;
 /** How long the stages wait for all boards to answer a new version. Otherwise the quickest, perhaps a voter, would be the first. */
 const answerMsMax = 30_000;
-const remedy = "correct the settings, or raise spec.attempt";
 
 /** A voter gets a turn only if no other had one in the previous state either. So the statuses may be written in any order. */
 export function planSettings(view: SettingsView): readonly SettingsPlan[] {
@@ -157,6 +157,7 @@ function stageBoards(object: BoardSettings, version: string, boards: readonly Ju
       succeededMs: view.steadyMs(board.name),
     }));
   const begun = (status.version === version ? status.stages : undefined) ?? [];
+  const remedy = `correct the settings, or try again with \`${anotherTryCommand(object)}\``;
   const staging: StagesPlan = planBoardStages(settings, begun, staged, { version, subject: "the change", remedy });
   return { staging, isInHours };
 }

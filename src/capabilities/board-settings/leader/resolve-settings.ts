@@ -1,8 +1,8 @@
 /** Finds the passwords of a BoardSettings, and names its version. Pure. */
 import type { Secret } from "../../../api/kinds/secret.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
+import { isWifiPassword } from "../../../lib/host-settings.ts";
 import { UnreadableTextError } from "../../../lib/text-of-bytes.ts";
-import { utf8Length } from "../../../lib/utf8-length.ts";
 import { readSecretText } from "../../monitoring/contract/destination.ts";
 import type { BoardSettingsSpec } from "../contract/board-settings.ts";
 import type { Passwords } from "../contract/order.ts";
@@ -52,7 +52,5 @@ function readPassword(name: string, key: string, findSecret: FindSecret): ReadPa
 
 function findPasswordFault(password: string): string | undefined {
   if (hasControlCharacter(password)) return "has several lines or a control character: keep only the password";
-  const bytes = utf8Length(password);
-  const isValid = (bytes >= 8 && bytes <= 63) || /^[\da-f]{64}$/i.test(password);
-  return isValid ? undefined : "is no Wi-Fi password: that has 8 to 63 characters";
+  return isWifiPassword(password) ? undefined : "is no Wi-Fi password: that has 8 to 63 characters";
 }
