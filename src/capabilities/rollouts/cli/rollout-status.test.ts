@@ -67,6 +67,22 @@ it("ends with the list of the boards that were left behind", async () => {
   expect(out).toContain('daemonset "web" rolled out, except on boards that were left behind (did not work before: b1)');
 });
 
+it("reports no full success while a stage of offline boards waits for approval", async () => {
+  await fleet.setPolicy({
+    stages: [
+      { name: "first", count: 3, waitSeconds: 1 },
+      { name: "rest", approval: true },
+    ],
+  });
+  await fleet.create({ "bramble.io/rollout-policy": "careful" });
+  fleet.small.boards.get("b4")?.cable.unplug();
+  await fleet.small.pass(20_000);
+  await fleet.setImage("v2");
+  await fleet.says("waits for `bramble rollout approve`");
+  const { out } = await rollout("status --watch=false");
+  expect(out).toContain('daemonset "web" rolled out, except on the boards of the stage that waits for approval');
+});
+
 it("steers an application by its name", async () => {
   await fleet.setPolicy({ stages: [{ name: "all", approval: true }] });
   await fleet.create({ "bramble.io/rollout-policy": "careful" });

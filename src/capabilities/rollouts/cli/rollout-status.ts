@@ -92,6 +92,8 @@ const checkEveryMs = 2_000;
 
 const voterAwayMsMax = 120_000;
 
+const exceptUnapproved = "rolled out, except on the boards of the stage that waits for approval";
+
 /** A voter that restarts, as in an upgrade, must not end the command: scripts take its status 1 for a failed rollout. */
 function retryWhileVoterIsAway<T>({ io }: ObjectSession, signal: AbortSignal, action: () => Promise<T>): Promise<T> {
   let isReported = false;
@@ -195,7 +197,10 @@ function createProgressPrinter(
     if (isSettled && ending.isFailure)
       throw new UsageError(`${kind} "${name}" ${ending.words}: correct the version, or undo it`);
     if (progress.done && watch && !(await confirmYoungContainers(session, workload))) return false;
-    const line = isSettled ? `${kind} "${name}" ${ending.words}` : progress.line;
+    // The workload's counts leave out offline and pinned boards, although their stage may not have begun.
+    const unapproved = progress.done && known?.approval !== undefined ? exceptUnapproved : undefined;
+    const exception = isSettled ? ending.words : unapproved;
+    const line = exception === undefined ? progress.line : `${kind} "${name}" ${exception}`;
     if (isSettled || progress.done || !watch) out(await describeVersionCosts(session, workload, pods.pods));
     if (line !== shownLine) out(`${line}\n`);
     shownLine = line;
