@@ -75,10 +75,11 @@ it("asks for no other try if no board needs one", async () => {
   expect((await read()).spec.attempt).toBeUndefined();
 });
 
-it("advises a command that approves, and pauses and resumes", async () => {
+it("approves a stage, and pauses and resumes", async () => {
   await setStatus({ phase: "Halted", approval: "v/rest", boards: [makeGroup("Pending", ["till-2"]), applied] });
   const { out } = await bramble("rollout status boardsettings/shops --watch false");
-  expect((await bramble(/`bramble (.*)`/.exec(out)?.[1] ?? "")).out).toContain("stage rest approved");
+  expect(out).toBe("Halted (1 pending, 1 applied)\n");
+  expect((await bramble("rollout approve boardsettings/shops")).out).toContain("stage rest approved");
   await bramble("rollout pause boardsettings/shops");
   const approved = { "bramble.io/rollout-approved": "v/rest" };
   expect((await read()).metadata.annotations).toEqual({ ...approved, "bramble.io/rollout-paused": "true" });

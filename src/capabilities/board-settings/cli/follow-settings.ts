@@ -23,7 +23,7 @@ export function followSettings({ io }: ObjectSession): (object: PlainObject) => 
     if (status.observedGeneration !== metadata.generation) return false;
     const subject = `boardsettings "${metadata.name}"`;
     if (status.phase === "Blocked") throw new UsageError(`${subject} changes no board: ${status.message}`);
-    const progress = formatProgress(settings);
+    const progress = formatProgress(status);
     if (progress !== shown) io.out(progress);
     shown = progress;
 
@@ -42,11 +42,9 @@ export function followSettings({ io }: ObjectSession): (object: PlainObject) => 
   };
 }
 
-function formatProgress({ metadata, status }: BoardSettings): string {
+function formatProgress(status: BoardSettingsStatus): string {
   const counts = summarizeBoards(status);
   const line = `${status.phase}${counts && ` (${counts})`}`;
-  if (status.approval !== undefined)
-    return `${line}: the next stage waits for \`bramble rollout approve boardsettings/${metadata.name}\`\n`;
   return status.message === undefined ? `${line}\n` : `${line}: ${toOneLine(status.message, 600)}\n`;
 }
 

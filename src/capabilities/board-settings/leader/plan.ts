@@ -98,7 +98,7 @@ function planStatus(object: BoardSettings, view: SettingsView, occupied: Set<str
     occupied.add(name);
   }
   return {
-    ...summarize(describeProgress(groups, staging)),
+    ...summarize(describeProgress(object.metadata.name, groups, staging)),
     version,
     stages: staging.stages,
     approval: staging.approval,

@@ -39,12 +39,14 @@ export function groupBoards(boards: readonly { readonly name: string; readonly s
   return Array.from(groups.values());
 }
 
-export function describeProgress(groups: readonly BoardGroup[], staging: StagesPlan): Progress {
+export function describeProgress(name: string, groups: readonly BoardGroup[], staging: StagesPlan): Progress {
   const findGroup = (...states: readonly BoardState[]) => groups.find(({ state }) => states.includes(state));
   const worst = groups[0];
   if (worst === undefined) return { phase: "Incomplete", message: "no board is selected" };
   if (worst.state === "Applied") return { phase: "Applied" };
   if (worst.state === "Prepared") return { phase: "Prepared", message: describeGroup(worst) };
+  if (staging.approval !== undefined)
+    return { phase: "Halted", message: `the next stage waits for \`bramble rollout approve boardsettings/${name}\`` };
   if (staging.isHalted) return { phase: "Halted", message: staging.message };
   const moving = findGroup("OnTrial", "AwaitingReboot", "Pending");
   if (moving === undefined) return { phase: "Incomplete", message: describeGroup(worst) };
