@@ -127,6 +127,8 @@ describe("an approval", () => {
     expect(await board.ask()).toMatchObject({ node: "till" });
     expect(await fleet.approve(request)).toMatchObject({ id: board.id, hasJoined: true });
     await expect(fleet.approve({ ...request, name: "hall" })).rejects.toThrow("has joined as till");
+    const corrected = fleet.approve({ ...request, labels: { shop: "south" } });
+    await expect(corrected).rejects.toThrow("bramble label board till shop=south --overwrite");
     expect(await readRevision()).toBe(revision);
   });
 

@@ -8,6 +8,7 @@ import { parseBody } from "../../../api/parse-object.ts";
 import { causesText } from "../../../api/validation/cause.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
+import { ownValue } from "../../../lib/own-value.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { denyRequests, isListFull } from "../../../protocol/board-requests.ts";
 import { toBoardId } from "../../../protocol/join-exchange.ts";
@@ -144,13 +145,21 @@ function findBoard(listed: readonly Listed[], reference: string): readonly [List
 }
 
 /** Finds the board if it has joined already, so that an approval can be repeated. */
-async function findJoined({ store }: ApprovalOptions, { board, name, replaces }: ApproveRequest) {
+async function findJoined({ store }: ApprovalOptions, { board, name, replaces, labels = {} }: ApproveRequest) {
   const id = board.toLowerCase();
   const admitted = /^[0-9a-f]+$/.test(id) ? await findAdmitted(store, id) : undefined;
   if (admitted === undefined) return undefined;
   const { node, key } = admitted;
   if (key === undefined) throw ApiError.badRequest(`${id} had joined as ${node}, and was removed or replaced since`);
   if ((replaces ?? name ?? node) !== node) throw ApiError.badRequest(`${id} has joined as ${node} already`);
+  const present = (await readBoardPlace(store, node)).node?.metadata.labels ?? {};
+  const lacking = Object.entries(labels).filter(([label, value]) => ownValue(present, label) !== value);
+  if (lacking.length > 0) {
+    const pairs = lacking.map(([label, value]) => `${label}=${value}`).join(" ");
+    throw ApiError.badRequest(
+      `${id} has joined as ${node} already, with other labels: change them with \`bramble label board ${node} ${pairs} --overwrite\``,
+    );
+  }
   return { id, node };
 }
 
