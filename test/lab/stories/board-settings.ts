@@ -1,5 +1,6 @@
 /** Boards get an SSH key in stages, beside the owner's own. Two objects that disagree change nothing. */
 import { expect } from "vitest";
+import { sampleKey } from "../../support/capabilities/board-settings/sample-settings.ts";
 import { addBoardUser, settingsOf } from "../board-settings-user.ts";
 import type { Lab } from "../lab.ts";
 import { eventually } from "../wait-until.ts";
@@ -10,9 +11,9 @@ export async function boardSettingsStory(lab: Lab): Promise<void> {
   await usePolicy({ stages: [{ name: "first", count: 1, waitSeconds: 0 }, { name: "rest" }] });
   await expect(apply("keys", { config: { historyAge: "soon" } })).rejects.toThrow("is not a duration");
 
-  await apply("keys", { sshKeys: [{ user: "keeper", keys: ["ssh-ed25519 RmxlZXQ= fleet"] }] });
+  await apply("keys", { sshKeys: [{ user: "keeper", keys: [sampleKey] }] });
   await waitForBoards("keys", { Unable: ["b1"], Applied: ["b2", "b3"] });
-  const both = "ssh-ed25519 T3duZXI= owner\nssh-ed25519 RmxlZXQ= fleet (added by Bramble)\n";
+  const both = `ssh-ed25519 T3duZXI= owner\n${sampleKey} (added by Bramble)\n`;
   expect(await readKeys()).toEqual([both, both]);
 
   const nodeSelector = { matchLabels: { "kubernetes.io/hostname": "b3" } };

@@ -6,6 +6,7 @@ import { type Cause, duplicate, invalid, required, tooMany } from "../../../api/
 import { validateEach, validateText, validateUnique } from "../../../api/validation/checks.ts";
 import { configKey, dnsSubdomain, type TextRule } from "../../../api/validation/names.ts";
 import { isSsid, sshKeyPattern } from "../../../lib/host-settings.ts";
+import { hasWholeKeyData } from "./ssh-key-data.ts";
 
 const prefix = definitionPrefix.bramble;
 
@@ -133,6 +134,12 @@ const timeServer: TextRule = (value) =>
 const userName: TextRule = (value) =>
   /^[a-z_][\w.-]{0,31}$/i.test(value) ? undefined : "must be the name of a user, such as pi";
 
+const sshKey: TextRule = (value) => {
+  if (value.length > sshKeyLengthMax || !sshKeyPattern.test(value) || hasControlCharacter(value))
+    return "must be one line of a .pub file, without options";
+  return hasWholeKeyData(value) ? undefined : "is cut off or damaged: copy the whole line of the .pub file again";
+};
+
 const ssid: TextRule = (value) => oneLine(value) ?? (isSsid(value) ? undefined : "must be 1 to 32 bytes");
 
 /** `path` is that of the object with the settings. The values of `config` are checked by the board's own schema, too. */
@@ -164,10 +171,10 @@ function validateList<Item>(
 
 function validateUserKeys({ user, keys }: UserSshKeys, path: string): Cause[] {
   // The cause does not repeat the value, which may be a private key.
-  const validateKey = (key: string, at: string) =>
-    key.length <= sshKeyLengthMax && sshKeyPattern.test(key.trim()) && !hasControlCharacter(key.trim())
-      ? []
-      : [invalid(at, `${key.trim().slice(0, 20)}…`, "must be one line of a .pub file, without options")];
+  const validateKey = (key: string, at: string) => {
+    const fault = sshKey(key.trim());
+    return fault === undefined ? [] : [invalid(at, `${key.trim().slice(0, 20)}…`, fault)];
+  };
   return [...validateText(user, userName, `${path}.user`), ...validateList(keys, keysMax, `${path}.keys`, validateKey)];
 }
 

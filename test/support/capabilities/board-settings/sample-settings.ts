@@ -6,7 +6,7 @@ import type {
 } from "../../../../src/capabilities/board-settings/contract/board-settings-status.ts";
 
 export const settingsPath = "/apis/bramble.io/v1/boardsettings";
-export const sampleKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFq0 laptop";
+export const sampleKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPsTosAZStw/DMyzZCtHyUs8VcJARly0dlsUT/qaFKJ7 laptop";
 
 export function makeSettings(name: string, spec: object = { timeZone: "Europe/Berlin" }) {
   return { apiVersion: "bramble.io/v1", kind: "BoardSettings", metadata: { name }, spec };
