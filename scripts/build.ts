@@ -17,8 +17,8 @@ const parts = join(root, "dist/bramble.parts");
 /** Exists only beside a finished build. Every change of the sources gives another version. */
 const versionFile = join(root, "dist/version");
 
-if (!values["if-needed"]) await build({ isQuick: false });
-else if (!isBuilt()) await build({ isQuick: true });
+if (values["if-needed"] && isBuilt()) process.exit(0);
+await build({ isQuick: values["if-needed"] });
 
 function isBuilt(): boolean {
   return [versionFile, entry, parts].every(existsSync) && readFileSync(versionFile, "utf8") === bundledVersion;
