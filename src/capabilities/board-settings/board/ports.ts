@@ -33,7 +33,7 @@ export interface Setter<Value = unknown, Change = unknown> {
   needsRestart?(change: Change): Promise<boolean>;
   /** Called now and then between trials. Describes what is kept in reserve, and has not been in use yet. */
   tend?(isLinked: boolean): Promise<string | undefined>;
-  /** Called again and again while the board has no link and no trial, also after the order is gone. */
+  /** Called again and again while the board has no link and is not trying a change, also after the order is gone. */
   recover?(): Promise<void>;
 }
 
@@ -50,6 +50,8 @@ export interface BoardPorts {
   report(report: SettingsReport): void;
   /** Whether the board is in step with a voter. A link that has just broken may still count. */
   isLinked(): boolean;
+  /** Whether the board has an address on any LAN. A fleet's only voter is linked without one. */
+  isOnLan(): boolean;
   /** Whether a voter acknowledges the board's reports now. */
   reachVoter(): Promise<boolean>;
   faults(): readonly HealthRow[];

@@ -1,5 +1,6 @@
 /** A board's record of its trial and of earlier outcomes. Other releases read it too, so add only optional fields. */
 import { z } from "zod";
+import { messageOf } from "../../../lib/errors.ts";
 import { jsonAs } from "../../../lib/parse-json.ts";
 import { returnReasons } from "../contract/board-settings-status.ts";
 import { orderIdSchema } from "../contract/order.ts";
@@ -22,7 +23,8 @@ const trialSchema = z.object({
   limitMs: z.number(),
   /** The board's faults before the change. */
   faults: z.array(z.string()),
-  wasLone: z.boolean(),
+  /** Whether the board was the fleet's only voter, and another board was connected to it. */
+  wasAttended: z.boolean(),
   /** Whether settings that need a reboot follow in a trial of their own. */
   hasSequel: z.boolean(),
   /** How many earlier trials of this order fell into an outage. */
@@ -54,6 +56,7 @@ const outcomesMax = 100;
 export class RecordBook {
   readonly #ports: Pick<BoardPorts, "writeRecord">;
   #record: SettingsRecord;
+  #isWritable = true;
 
   private constructor(ports: Pick<BoardPorts, "writeRecord">, record: SettingsRecord) {
     this.#ports = ports;
@@ -73,8 +76,20 @@ export class RecordBook {
 
   async save(change: Partial<SettingsRecord>): Promise<void> {
     const next = { ...this.#record, ...change };
+    this.#isWritable = false;
     await this.#ports.writeRecord(JSON.stringify(next));
+    this.#isWritable = true;
     this.#record = next;
+  }
+
+  /** Why no trial can be recorded. It writes only if the last write has failed. */
+  async findObstacle(): Promise<string | undefined> {
+    try {
+      if (!this.#isWritable) await this.save({});
+      return undefined;
+    } catch (error) {
+      return `it cannot write to its data directory (${messageOf(error)}): free some space, or replace the card`;
+    }
   }
 
   /** Like `save`, but a full or broken disk does not keep the board from going back. */

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { TrialBoard } from "../../../../test/support/capabilities/board-settings/trial-board.ts";
+import type { SettingsOrder } from "../contract/order.ts";
 import type { Settings } from "../contract/settings.ts";
 
 const harmless = { timeZone: "Asia/Tokyo", sshKeys: [{ user: "pi", keys: ["ssh-ed25519 RmxlZXQ= fleet"] }] };
@@ -16,10 +17,10 @@ async function tried(settings: Settings, prepare = (_: TrialBoard) => {}) {
 }
 
 /** Returns a board whose program has just restarted with the change. */
-async function onTrial(settings: Settings = good) {
+async function onTrial(settings: Settings = good, more: Partial<SettingsOrder> = {}) {
   const board = new TrialBoard();
   const before = board.readFiles();
-  board.give(settings);
+  board.give(settings, more);
   await board.run(60, { isDone: () => board.restarts > 0 });
   return { board, before };
 }
@@ -38,7 +39,7 @@ describe("a board", () => {
     ["its turn", (board) => board.give(good, { hasTurn: false }), "Ready"],
     ["a link", (board) => Object.assign(board, { hasUplink: false }), "Ready"],
     ["its containers' consent", (board) => Object.assign(board, { busy: "a customer pays" }), "Busy"],
-    ["room for its record", (board) => Object.assign(board, { isDiskFull: true }), "OnTrial"],
+    ["room for its record", (board) => Object.assign(board, { isDiskFull: true }), "Unable"],
     ["the means for one field", (board) => board.give({ ...good, timeZone: "Asia/Seoul" }), "Unable"],
   ])("changes nothing without %s", async (_, prepare, state) => {
     const board = new TrialBoard();
@@ -69,12 +70,55 @@ describe("a board", () => {
   });
 
   it("goes back as the only voter when the other boards vanish", async () => {
-    const { board } = await onTrial();
-    board.give(good, { isLone: true });
-    await board.run(200, { isDone: () => board.restarts > 1 });
+    const { board } = await onTrial(good, { isAttended: true, trialSeconds: 20 });
+    await board.run(20);
     board.give(good);
+    await board.run(200, { isDone: () => board.restarts > 1 });
+    board.give(good, { isAttended: true });
     await board.run(30);
     expect(board.answer).toMatchObject({ state: "GoneBack", message: expect.stringContaining("no other board") });
+  });
+
+  it("goes back as the only voter when the object is deleted, because nothing tells it of the other boards", async () => {
+    const { board, before } = await onTrial(good, { isAttended: true });
+    board.order = undefined;
+    await board.run(200);
+    expect([board.values, board.readFiles()]).toEqual([{ logLevel: "warn" }, before]);
+  });
+
+  it.each<[string, (board: TrialBoard) => unknown]>([
+    ["without an order", () => {}],
+    ["with a damaged record", (board) => Object.assign(board, { record: "{" })],
+    ["as the only voter", (board) => Object.assign(board, { hasUplink: true, isOnLan: false })],
+    [
+      "while it awaits a reboot",
+      async (board) => {
+        board.hasUplink = true;
+        board.give({ interfaces: { i2c: true } });
+        await board.run(20, { getsReboot: false });
+        board.hasUplink = false;
+      },
+    ],
+  ])("looks for its Wi-Fi %s", async (_, prepare) => {
+    const board = Object.assign(new TrialBoard(), { hasUplink: false });
+    await prepare(board);
+    expect(board.searches).toBe(0);
+    await board.run(5, { getsReboot: false });
+    expect(board.searches).toBe(1);
+  });
+
+  it("reads other settings back after the restart of a trial", async () => {
+    const { board } = await tried(harmless);
+    board.otherOrder = board.order;
+    board.give({ config: good.config }, { uid: "next" });
+    board.system.write("home/pi/.ssh/authorized_keys", "");
+    await board.run(10);
+    expect([board.restarts, board.answer?.state, board.otherAnswer?.state]).toEqual([1, "OnTrial", "Changed"]);
+  });
+
+  it("ends a trial whose file can be neither changed nor restored", async () => {
+    const { board } = await tried(harmless, ({ system }) => system.write("etc/localtime.new/obstacle", ""));
+    expect(board.answer).toMatchObject({ state: "GoneBack", reason: "Refused" });
   });
 
   it("goes back although its disk has filled up", async () => {

@@ -16,7 +16,7 @@ const trialMs = 1_000;
 const soonMs = 5_000;
 /** Recheck interval without a link, which a network in reserve may bring back. */
 const searchMs = 20_000;
-/** Recheck interval for changes by hand, and for means that the system lacks. */
+/** Recheck interval for changes by hand, for means that the system lacks, and for the LAN of a fleet's only voter. */
 const laterMs = 600_000;
 
 export class SettingsKeeper {
@@ -35,16 +35,20 @@ export class SettingsKeeper {
 
   /** Throws if the board's record cannot be read. */
   static async open(ports: BoardPorts): Promise<SettingsKeeper> {
-    return new SettingsKeeper(ports, await RecordBook.open(ports));
+    return new SettingsKeeper(ports, await recoverOnError(ports, RecordBook.open(ports)));
   }
 
-  async reconcile(): Promise<Outcome> {
+  reconcile(): Promise<Outcome> {
     const { trial } = this.#book.record;
-    if (trial === undefined) return this.#followOrders();
-    this.#reportTrial(trial.order, describeTrial(trial));
+    return recoverOnError(this.#ports, trial === undefined ? this.#followOrders() : this.#followTrial(trial));
+  }
+
+  async #followTrial(trial: Trial): Promise<Outcome> {
+    await this.#reportTrial(trial.order, describeTrial(trial));
     await this.#runner.advance(trial);
     if (this.#book.record.trial !== trial) return { againMs: 0 };
-    return { againMs: trial.phase === "awaitingReboot" ? undefined : trialMs };
+    if (trial.phase !== "awaitingReboot") return { againMs: trialMs };
+    return { againMs: (await recoverIfCutOff(this.#ports)) ? searchMs : laterMs };
   }
 
   async #followOrders(): Promise<Outcome> {
@@ -55,12 +59,8 @@ export class SettingsKeeper {
     this.#report(judged.map(({ order, verdict }) => ({ ...idOf(order), ...verdict })));
     const due = judged.find(({ order, verdict }) => order.hasTurn && verdict.state === "Ready");
     if (due !== undefined && isLinked()) return { againMs: await this.#takeTurn(due.order) };
-    if (!isLinked()) {
-      for (const setter of Object.values(this.#ports.setters)) await setter.recover?.();
-      return { againMs: searchMs };
-    }
-    if (judged.some(({ verdict }) => verdict.state === "Busy")) return { againMs: soonMs };
-    return { againMs: judged.length === 0 ? undefined : laterMs };
+    if (await recoverIfCutOff(this.#ports)) return { againMs: searchMs };
+    return { againMs: judged.some(({ verdict }) => verdict.state === "Busy") ? soonMs : laterMs };
   }
 
   async #assess(order: SettingsOrder): Promise<Verdict> {
@@ -74,10 +74,9 @@ export class SettingsKeeper {
       if (isAsked && verdict.state !== "Changed") await this.#book.conclude({ ...outcome, attempt: order.attempt });
       if (!isAsked || verdict.state !== "Changed") return verdict;
     }
-    for (const { setter, value } of settings) {
-      const obstacle = await setter.findObstacle(value).catch(messageOf);
-      if (obstacle !== undefined) return { state: "Unable", message: toOneLine(obstacle, 400) };
-    }
+    let obstacle = await this.#book.findObstacle();
+    for (const { setter, value } of settings) obstacle ??= await setter.findObstacle(value).catch(messageOf);
+    if (obstacle !== undefined) return { state: "Unable", message: toOneLine(obstacle, 400) };
     const busy = await this.#askContainers(order, order.hasTurn ? "given" : "none");
     if (busy !== undefined) return { state: "Busy", message: `a container says "not now": ${busy}` };
     if (outcome?.result !== "deferred") return { state: "Ready" };
@@ -114,7 +113,7 @@ export class SettingsKeeper {
     const interrupts = changes.some(({ setter }) => setter.effect === "link" || setter.effect === "restart");
     if (interrupts && (await this.#askContainers(order, "due")) !== undefined) return 0;
     // The leader must know of the trial before the board can vanish in it.
-    this.#reportTrial(order, { state: "OnTrial" });
+    await this.#reportTrial(order, { state: "OnTrial" });
     if (!(await reachVoter())) return soonMs;
     if (orders().some(({ uid, version, hasTurn }) => uid === order.uid && version === order.version && hasTurn)) {
       const hasSequel = changes.length < all.length;
@@ -144,17 +143,20 @@ export class SettingsKeeper {
   }
 
   /** The other orders keep their last answers, or wait for the end of the trial. */
-  #reportTrial(tried: Trial["order"], verdict: Verdict): void {
+  async #reportTrial(tried: Trial["order"], verdict: Verdict): Promise<void> {
     const others = this.#ports.orders().filter(({ uid, version }) => uid !== tried.uid || version !== tried.version);
-    const answerFor = (order: SettingsOrder): SettingsAnswer => {
+    const answerFor = async (order: SettingsOrder): Promise<SettingsAnswer> => {
       const outcome = this.#outcomeOf(order);
       const last = this.#answers.find(({ uid, version }) => uid === order.uid && version === order.version);
       if (last !== undefined && last.state !== "Ready") return last;
-      if (outcome?.result === "kept") return { ...idOf(outcome), state: "Applied" };
+      if (outcome?.result === "kept")
+        return { ...idOf(outcome), ...(await this.#readBack(pairWithSetters(order.settings, this.#ports.setters))) };
       if (outcome?.result === "goneBack") return { ...idOf(outcome), state: "GoneBack", ...outcome.failure };
       return { ...idOf(order), state: "Busy", message: "it is trying another change" };
     };
-    this.#report([{ ...idOf(tried), ...verdict }, ...others.map(answerFor)]);
+    const answers: SettingsAnswer[] = [{ ...idOf(tried), ...verdict }];
+    for (const order of others) answers.push(await answerFor(order));
+    this.#report(answers);
   }
 
   #report(answers: readonly SettingsAnswer[]): void {
@@ -162,6 +164,22 @@ export class SettingsKeeper {
     this.#answers = answers;
     this.#ports.report({ answers: [...answers], ...(secrets.length > 0 && { secrets }) });
   }
+}
+
+/** Returns whether the board is cut off. */
+async function recoverIfCutOff({ isLinked, isOnLan, setters }: BoardPorts): Promise<boolean> {
+  if (isLinked() && isOnLan()) return false;
+  for (const setter of Object.values(setters)) await setter.recover?.();
+  return true;
+}
+
+/** A full disk or a damaged record must not keep the board off its network. */
+function recoverOnError<Result>(ports: BoardPorts, work: Promise<Result>): Promise<Result> {
+  return work.catch(async (error: unknown) => {
+    // The first error is the one to report.
+    await recoverIfCutOff(ports).catch(() => {});
+    throw error;
+  });
 }
 
 function describeTrial({ phase, bootId, failure }: Trial): Verdict {

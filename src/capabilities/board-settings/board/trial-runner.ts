@@ -62,7 +62,7 @@ export class TrialRunner {
       sinceMs: uptimeMs(),
       limitMs: order.trialSeconds * 1_000,
       faults: faults().map(faultKey),
-      wasLone: order.isLone,
+      wasAttended: order.isAttended,
       hasSequel,
       outages,
     };
@@ -125,7 +125,9 @@ export class TrialRunner {
     let failure = await this.#findFailure(trial, changes, isHarmless).catch(refusalOf);
     if (failure === undefined) {
       this.#wellSinceMs ??= uptimeMs();
-      if (!isHarmless && uptimeMs() - this.#wellSinceMs < Math.min(steadyMsMax, trial.limitMs * steadyShare)) return;
+      // A voter needs up to 20 s to notice that its boards are gone.
+      const steadyMs = trial.wasAttended ? steadyMsMax : Math.min(steadyMsMax, trial.limitMs * steadyShare);
+      if (!isHarmless && uptimeMs() - this.#wellSinceMs < steadyMs) return;
       if (isHarmless || (await reachVoter())) return this.#startKeeping(trial);
       failure = unreachable;
     }
@@ -153,11 +155,11 @@ export class TrialRunner {
     return fault === undefined ? undefined : { reason: "Unhealthy", message: toOneLine(fault, messageLengthMax) };
   }
 
-  /** A fleet's only voter always reaches itself, so the other boards judge for it. */
-  #findLostLink({ wasLone }: Trial): Failure | undefined {
+  /** A fleet's only voter always reaches itself, so the other boards judge for it. Without an order, it cannot know of them. */
+  #findLostLink({ wasAttended }: Trial): Failure | undefined {
     const { isLinked, orders } = this.#ports;
     if (!isLinked()) return unreachable;
-    return !wasLone && orders().some(({ isLone }) => isLone) ? forsaken : undefined;
+    return wasAttended && !orders().some(({ isAttended }) => isAttended) ? forsaken : undefined;
   }
 
   async #keep(trial: Trial, changes: readonly PlannedChange[]): Promise<void> {

@@ -96,7 +96,7 @@ export const boardSettingsStatusSchema = define(
     stages: z.array(stageSchema).optional(),
     approval: text,
     turns: textList,
-    loneVoter: text,
+    attendedVoter: text,
   },
   {
     version: "Changes with the settings and their Secrets. No password goes into it.",
@@ -105,7 +105,7 @@ export const boardSettingsStatusSchema = define(
     boards: "All selected boards, by their last known states.",
     approval: "While a stage waits for an approval: the value for the annotation `bramble.io/rollout-approved`.",
     turns: "The boards that may try the change now.",
-    loneVoter: "The fleet's only voter, if it has its turn and no other board is connected to it.",
+    attendedVoter: "The fleet's only voter, during its turn, while another board is connected to it.",
   },
 );
 export type BoardSettingsStatus = z.infer<typeof boardSettingsStatusSchema>;

@@ -15,8 +15,8 @@ export const orderSchema = orderIdSchema.extend({
   trialSeconds: z.int(),
   /** Without its turn, a board only answers whether it could begin. */
   hasTurn: z.boolean(),
-  /** Whether the board is the fleet's only voter, and no other board is connected to it. */
-  isLone: z.boolean(),
+  /** Whether the board is the fleet's only voter, and another board is connected to it. */
+  isAttended: z.boolean(),
 });
 export type SettingsOrder = z.infer<typeof orderSchema>;
 

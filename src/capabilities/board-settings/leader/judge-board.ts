@@ -8,7 +8,7 @@ import { nodeReadiness } from "../../upgrades/contract/fleet-state.ts";
 import type { BoardSettings } from "../contract/board-settings.ts";
 import type { BoardGroup } from "../contract/board-settings-status.ts";
 import { settingsReportOf } from "../contract/order.ts";
-import { listSettings } from "../contract/settings.ts";
+import { listSettings, mayInterruptLink } from "../contract/settings.ts";
 
 export interface Standing extends Omit<BoardGroup, "names"> {
   /** For a board that is `Pending`. `unaware`: it has not answered this order yet. */
@@ -21,6 +21,17 @@ export function selectsBoard({ spec }: BoardSettings, node: Node): boolean {
 
 export function isConnected(node: Node): boolean {
   return nodeReadiness(node) !== "away";
+}
+
+/** Whether the board is trying a change that may cost it its link for a while. Its turn ends if it stays away. */
+export function isTryingLink(node: Node, objects: readonly BoardSettings[]): boolean {
+  const { answers } = settingsReportOf(node);
+  return objects.some(
+    ({ metadata, spec, status }) =>
+      status.turns?.includes(node.metadata.name) &&
+      mayInterruptLink(spec) &&
+      answers.some(({ uid, state }) => uid === metadata.uid && state === "OnTrial"),
+  );
 }
 
 /** `version` is undefined while a password is missing. */

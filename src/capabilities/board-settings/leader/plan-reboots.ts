@@ -39,7 +39,8 @@ function findWantedReboot(node: Node, objects: readonly BoardSettings[]): Reboot
   const object = objects.find(
     ({ metadata, status }) => metadata.uid === answer.uid && status.version === answer.version,
   );
-  if (object === undefined) return undefined;
+  // The boards of a stage reboot one by one, so the first that goes back spares the others.
+  if (object === undefined || object.status.phase === "Halted") return undefined;
   const { apiVersion, kind, metadata } = object;
   return {
     apiVersion,

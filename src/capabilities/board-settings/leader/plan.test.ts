@@ -7,6 +7,7 @@ import { type BoardSettings, boardSettingsResource } from "../contract/board-set
 import { listBoardsIn } from "../contract/board-settings-status.ts";
 import { type SettingsAnswer, settingsReport } from "../contract/order.ts";
 import { settingsHoldings } from "../contract/settings-holdings.ts";
+import { isTryingLink } from "./judge-board.ts";
 import { planSettings } from "./plan.ts";
 import { planReboots } from "./plan-reboots.ts";
 import { resolveSettings } from "./resolve-settings.ts";
@@ -124,6 +125,15 @@ describe("turns", () => {
     expect(fleet.plan().turns).toBeUndefined();
   });
 
+  it("keep the pods of a board that has vanished in its trial, and call it owed when its turn ends", () => {
+    const fleet = Object.assign(makeFleet("a v1", metered), { states: { a: "OnTrial", v1: "Applied" }, away: ["a"] });
+    const judge = () => [fleet.plan().phase, fleet.nodes().map((node) => isTryingLink(node, fleet.objects))];
+    expect(judge()).toEqual(["Running", [true, false]]);
+    fleet.steadyMs = 600_000;
+    expect(judge()).toEqual(["Incomplete", [false, false]]);
+    expect(fleet.plan().message).toContain("owed on a: it has not returned");
+  });
+
   it("pass boards that are away, unable, busy or too old", () => {
     const fleet = makeFleet("a b c d e v1", metered);
     Object.assign(fleet, { away: ["a"], states: { b: "Unable", c: "Busy" }, old: ["d"] });
@@ -148,11 +158,16 @@ describe("turns", () => {
     expect(fleet.finish()).toEqual(["v2", "v1"]);
   });
 
-  it("tell the only voter that it is alone", () => {
+  it("tell the only voter whether a board is connected to it, also after an edit in its trial", () => {
     const fleet = Object.assign(makeFleet("v1 a", metered), { states: { v1: "OnTrial" } });
-    expect(fleet.plan().loneVoter).toBeUndefined();
-    fleet.away = ["a"];
-    expect(fleet.plan().loneVoter).toBe("v1");
+    expect(fleet.plan().attendedVoter).toBe("v1");
+    const before = fleet.nodes();
+    fleet.first().spec.timeZone = "UTC";
+    const { nodes } = fleet;
+    fleet.nodes = () => before;
+    expect([fleet.plan().turns, fleet.plan().attendedVoter]).toEqual([undefined, "v1"]);
+    Object.assign(fleet, { nodes, away: ["a"] });
+    expect(fleet.plan().attendedVoter).toBeUndefined();
   });
 });
 
@@ -218,6 +233,16 @@ describe("a password", () => {
     });
     expect(held.map(({ id }) => id)).toEqual(["secret/kube-system/barn", "secret/kube-system/former"]);
   });
+});
+
+it("no further board of a stage is rebooted once one has gone back", () => {
+  const fleet = Object.assign(makeFleet("a b c d e f g h i j v1", { interfaces: { i2c: true } }), { steadyMs: 60_000 });
+  fleet.plan();
+  fleet.states = { a: "Applied" };
+  expect(fleet.plan().turns).toEqual(["b", "c"]);
+  fleet.states = { a: "Applied", b: "GoneBack", c: "AwaitingReboot" };
+  fleet.plan();
+  expect(planReboots(fleet.objects, fleet.nodes(), []).create).toEqual([]);
 });
 
 it("a board gets a Reboot only for the boot that awaits one", () => {

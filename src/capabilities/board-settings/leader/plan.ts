@@ -62,16 +62,23 @@ const awaitedLimits = 3;
 /** How long the stages wait for all boards to answer a new version. Otherwise the quickest, perhaps a voter, would be the first. */
 const answerMsMax = 30_000;
 
+const lostInTrial: Standing = {
+  state: "Owed",
+  message: "it has not returned from its trial: check its power and its link",
+};
+
 /** A voter gets a turn only if no other had one in the previous state either. So the statuses may be written in any order. */
 export function planSettings(view: SettingsView): readonly SettingsPlan[] {
-  const hasTrial = (node: Node) =>
-    isConnected(node) &&
-    settingsReportOf(node).answers.some(({ state }) => state === "OnTrial" || state === "AwaitingReboot");
   const occupied = new Set([
     ...view.objects.flatMap(({ status }) => status.turns ?? []),
     ...Array.from(view.nodes).flatMap(([name, node]) => (hasTrial(node) ? name : [])),
   ]);
   return view.objects.map((object) => ({ object, status: planStatus(object, view, occupied) }));
+}
+
+function hasTrial(node: Node): boolean {
+  const { answers } = settingsReportOf(node);
+  return isConnected(node) && answers.some(({ state }) => state === "OnTrial" || state === "AwaitingReboot");
 }
 
 /** Adds the boards that get a turn to `occupied`. */
@@ -103,7 +110,10 @@ function planStatus(object: BoardSettings, view: SettingsView, occupied: Set<str
     stages: staging.stages,
     approval: staging.approval,
     turns: turns.length === 0 ? undefined : turns,
-    loneVoter: turns.find((board) => isLoneVoter(board, view)),
+    // Its trial may be that of an earlier version.
+    attendedVoter: boards.find(
+      ({ name, node }) => (turns.includes(name) || hasTrial(node)) && isAttendedVoter(name, view),
+    )?.name,
   };
 }
 
@@ -116,9 +126,9 @@ function judgeBoards(object: BoardSettings, version: string | undefined, view: S
     const hasBegun = standing.state === "OnTrial" || standing.state === "AwaitingReboot";
     const isTrying = hasBegun && (isConnected(node) || view.steadyMs(name) < awaitedMs);
     const hindrance = standing.readiness === "ready" ? findHindrance(object, name, view) : undefined;
-    const lost = hasBegun && !isTrying ? "it has not returned from its trial: check its power and its link" : undefined;
+    if (hasBegun && !isTrying) return { name, node, standing: lostInTrial, isHindered: false, isTrying };
     const reboot = standing.state === "AwaitingReboot" ? view.explainReboot(name) : undefined;
-    const message = hindrance ?? lost ?? reboot ?? standing.message;
+    const message = hindrance ?? reboot ?? standing.message;
     return { name, node, standing: { ...standing, message }, isHindered: hindrance !== undefined, isTrying };
   };
   return Array.from(view.nodes.values())
@@ -169,7 +179,7 @@ function toStagedState({ standing: { state, readiness }, isHindered }: JudgedBoa
   return readiness === "unaware" ? "unaware" : "due";
 }
 
-function isLoneVoter(board: string, { voters, nodes }: SettingsView): boolean {
-  const hasCompany = Array.from(nodes).some(([name, node]) => name !== board && isConnected(node));
-  return voters.every(({ node }) => node === board) && !hasCompany;
+function isAttendedVoter(board: string, { voters, nodes }: SettingsView): boolean {
+  const isOnlyVoter = voters.every(({ node }) => node === board);
+  return isOnlyVoter && Array.from(nodes).some(([name, node]) => name !== board && isConnected(node));
 }

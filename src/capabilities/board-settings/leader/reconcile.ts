@@ -1,5 +1,6 @@
 /** Gives the boards their turns for BoardSettings. All state is in the statuses and the Nodes, so any leader can continue. */
 import { nodeResource } from "../../../api/kinds/node.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { done, type Outcome } from "../../../client/controller.ts";
@@ -15,7 +16,7 @@ import { upgradeResource } from "../../upgrades/contract/upgrade.ts";
 import { boardSettingsResource } from "../contract/board-settings.ts";
 import { settingsAnnotation, settingsReportOf } from "../contract/order.ts";
 import { passwordNamespace } from "../contract/settings.ts";
-import { isConnected } from "./judge-board.ts";
+import { isConnected, isTryingLink } from "./judge-board.ts";
 import { planSettings } from "./plan.ts";
 import { planReboots, rebootName } from "./plan-reboots.ts";
 
@@ -89,7 +90,12 @@ export function boardSettingsLeader(context: LeaderContext, listVoters: () => re
     ],
     reconcile,
   });
-  return { controllers: [controller] };
+  // A board on another network looks like one without power, whose pods are evicted at once.
+  const holdsEviction = ({ spec: { nodeName = "" } }: Pod) => {
+    const node = nodes.cache.get(nodeName);
+    return node !== undefined && isTryingLink(node, settings.cache.list());
+  };
+  return { controllers: [controller], hooks: { holdsEviction } };
 }
 
 /** Returns a function that tells whether a board may be trying a change. One that awaits a reboot has not begun. */

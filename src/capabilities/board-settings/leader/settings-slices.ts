@@ -45,7 +45,7 @@ export function buildOrder(object: BoardSettings, board: string, findSecret: Fin
     settings: pickSettings(spec),
     trialSeconds: spec.trialSeconds ?? defaultTrialSeconds,
     hasTurn: isCurrent && status.turns?.includes(board) === true,
-    isLone: status.loneVoter === board,
+    isAttended: status.attendedVoter === board,
   };
   const own = { apiVersion, kind, metadata: { name, resourceVersion: contentVersion(order) }, spec: order };
   if (!order.hasTurn || passwords.length === 0) return [own];

@@ -28,13 +28,18 @@ export function configSetter(started: StartedConfiguration | undefined): Setter<
   const removeCopies = async () => {
     for (const each of Object.values(paths)) await removeFile(each);
   };
+  const findFlag = (config: BoardConfig) => {
+    const key = Object.keys(config).find((each) => flagged.includes(each));
+    return key && `a flag of \`bramble run\` sets ${key} there, and takes precedence: remove that flag`;
+  };
   return {
     effect: "restart",
     changeSchema: z.array(z.string()),
     async findObstacle(config) {
       if (started === undefined) return unsupervised;
-      const key = Object.keys(config).find((each) => flagged.includes(each));
-      return key && `a flag of \`bramble run\` sets ${key} there, and takes precedence: remove that flag`;
+      // A mistake in this board's own file says nothing about the change.
+      await parseFile(await readOwn(), path);
+      return findFlag(config);
     },
     async plan(config) {
       const wanted = await parseWanted(config);
@@ -49,7 +54,7 @@ export function configSetter(started: StartedConfiguration | undefined): Setter<
     async findDifference(config, change) {
       const keys = Object.keys(config);
       const key = findDifferingKey(keys, await parseWanted(config), values);
-      if (change === undefined) return key && `it runs with another value of ${key}`;
+      if (change === undefined) return findFlag(config) ?? (key && `it runs with another value of ${key}`);
       if (existsSync(paths.offered)) return "the program has not restarted";
       if (key !== undefined)
         throw new Error(

@@ -66,9 +66,16 @@ describe("the configuration", () => {
     expect(read("etc/config.yaml")).toMatch(/^# mine\n(.*\n)*metered: true\ntelemetryInterval: "0"\n$/);
   });
 
+  it("is out of reach while the board's own file has a mistake", async () => {
+    const { root, write } = temporarySystem();
+    write("etc/config.yaml", "metered: [\n");
+    await expect(configSetter(started(root)).findObstacle({ metered: true })).rejects.toThrow("has a mistake");
+  });
+
   it("is out of reach where a flag takes precedence, or nothing restarts the program", async () => {
     const flagged = configSetter({ ...started("/nowhere"), flagged: ["metered"] });
     expect(await flagged.findObstacle({ metered: true })).toContain("remove that flag");
+    expect(await flagged.findDifference({ metered: true })).toContain("remove that flag");
     expect(await configSetter(undefined).findObstacle({ metered: true })).toContain("BRAMBLE_SUPERVISOR");
   });
 });

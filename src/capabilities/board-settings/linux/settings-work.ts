@@ -1,9 +1,10 @@
 /** Connects the trial of settings to this board's slice, link and system. */
 import { readFile } from "node:fs/promises";
-import { uptime } from "node:os";
+import { networkInterfaces, uptime } from "node:os";
 import { delay } from "../../../lib/clock.ts";
 import { ignoreMissing } from "../../../lib/errors.ts";
 import { type BoardPartContext, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
+import { outwardAddresses } from "../../../platform/host/network/own-address.ts";
 import { rebootSystem, restartProgram } from "../../../platform/host/restart-board.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
 import { writeDurably } from "../../../platform/host/write-durably.ts";
@@ -82,6 +83,7 @@ function buildPorts(context: Context, recordPath: string): BoardPorts {
         .find((each) => each.uid === uid)?.passwords,
     report: (report) => reporter.node.annotate(settingsReport.entry(report)),
     isLinked,
+    isOnLan: () => outwardAddresses(networkInterfaces()).length > 0,
     async reachVoter() {
       const deadlineMs = clock.monotonicMs() + acknowledgeMsMax;
       reporter.node.reportAgain();

@@ -3,6 +3,7 @@ import { chmod, mkdir, readFile, readlink, rename, rm, stat, symlink } from "nod
 import { dirname } from "node:path";
 import { z } from "zod";
 import { ignoreCodes, ignoreMissing } from "../../../lib/errors.ts";
+import { sameJson } from "../../../lib/same-json.ts";
 import type { RunCommand } from "../../../platform/host/run-command.ts";
 import { syncDirectory, writeDurably } from "../../../platform/host/write-durably.ts";
 
@@ -64,7 +65,9 @@ export async function saveFile(path: string): Promise<SavedFile> {
     : { type: "file", path, base64: await readFile(path, "base64"), mode };
 }
 
-export function restoreFile(saved: SavedFile): Promise<void> {
+/** Leaves an unchanged file alone: what has refused the change, such as a read-only disk, would refuse this too. */
+export async function restoreFile(saved: SavedFile): Promise<void> {
+  if (sameJson(await saveFile(saved.path), saved)) return;
   switch (saved.type) {
     case "absent":
       return removeFile(saved.path);

@@ -26,25 +26,31 @@ const rebootArgument = "run/systemd/reboot-param";
 export class TrialBoard {
   readonly system = temporarySystem();
   order: SettingsOrder | undefined;
+  /** The order of another BoardSettings. */
+  otherOrder: SettingsOrder | undefined;
   answer: SettingsAnswer | undefined;
+  otherAnswer: SettingsAnswer | undefined;
   /** The values with which the program runs. */
   values: Readonly<Record<string, unknown>> = {};
   faults: readonly HealthRow[] = [];
   busy: string | undefined;
   hasUplink = true;
+  isOnLan = true;
   isDiskFull = false;
   /** The firmware ignores all settings. */
   isDeaf = false;
   trials = 0;
   restarts = 0;
   reboots = 0;
+  /** How often the board has looked for a Wi-Fi network. */
+  searches = 0;
+  record: string | undefined;
   /** The power fails at this step, counted from 1. Steps lie before and after each write. */
   cutAtStep = Number.POSITIVE_INFINITY;
   steps = 0;
   #cut = Promise.withResolvers<undefined>();
   #boots = 0;
   #uptimeMs = 0;
-  #record: string | undefined;
   #keeper: SettingsKeeper | undefined;
   #next: (() => void) | undefined;
 
@@ -62,17 +68,22 @@ export class TrialBoard {
 
   give(settings: Settings, more: Partial<SettingsOrder> = {}): void {
     const version = JSON.stringify(settings);
-    this.order = { uid: "u", version, attempt: 0, settings, trialSeconds: 60, hasTurn: true, isLone: false, ...more };
+    this.order = {
+      uid: "u",
+      version,
+      attempt: 0,
+      settings,
+      trialSeconds: 60,
+      hasTurn: true,
+      isAttended: false,
+      ...more,
+    };
   }
 
   /** Runs for this time, or until `isDone`. With `getsReboot`, the fleet reboots a board that awaits it. */
   async run(seconds: number, { isDone = () => false as boolean, getsReboot = true } = {}): Promise<void> {
     for (let leftMs = seconds * 1_000; leftMs > 0 && !isDone(); ) {
-      this.#keeper ??= await SettingsKeeper.open(this.#ports());
-      const outcome = await Promise.race([
-        this.#keeper.reconcile().catch(() => ({ againMs: 5_000 })),
-        this.#cut.promise,
-      ]);
+      const outcome = await Promise.race([this.#reconcile().catch(() => ({ againMs: 5_000 })), this.#cut.promise]);
       const passedMs = outcome?.againMs === 0 ? 100 : 5_000;
       this.#uptimeMs += passedMs;
       leftMs -= passedMs;
@@ -98,6 +109,11 @@ export class TrialBoard {
 
   isOn(node: "i2c" | "spi"): boolean {
     return this.system.read(`sys/firmware/devicetree/base/soc/${node}/status`) === "okay\0";
+  }
+
+  async #reconcile() {
+    this.#keeper ??= await SettingsKeeper.open(this.#ports());
+    return this.#keeper.reconcile();
   }
 
   #reboot(): void {
@@ -158,7 +174,12 @@ export class TrialBoard {
       timeZone: inSteps(timeZoneSetter(system)),
       timeServers: inSteps(timeServersSetter(system)),
       sshKeys: inSteps(sshKeysSetter(system)),
-      wifi: inSteps(wifiSetter(system)),
+      wifi: {
+        ...inSteps(wifiSetter(system)),
+        recover: async () => {
+          this.searches += 1;
+        },
+      },
       config: inSteps(configSetter(started)),
       interfaces: inSteps(interfacesSetter(system)),
     };
@@ -171,20 +192,21 @@ export class TrialBoard {
       log: silentLogger,
       bootId: `${this.#boots}`,
       uptimeMs: () => this.#uptimeMs,
-      orders: () => (this.order === undefined ? [] : [this.order]),
+      orders: () => [this.order, this.otherOrder].filter((order) => order !== undefined),
       passwordsOf: () => [],
       report: ({ answers }) => {
-        this.answer = answers[0];
+        [this.answer, this.otherAnswer] = answers;
       },
       isLinked,
+      isOnLan: () => this.isOnLan,
       reachVoter: async () => isLinked(),
       faults: () => this.faults,
-      readRecord: async () => this.#record,
+      readRecord: async () => this.record,
       writeRecord: (text) =>
         this.#step(() => {
           if (this.isDiskFull) throw new Error("no space left on device");
           this.trials += Number(text.includes('"applying"'));
-          this.#record = text;
+          this.record = text;
         }),
       openRestartQuestion: async () => ({ ask: async () => this.busy, pause() {} }),
       restartProgram: async () => {
