@@ -7,7 +7,7 @@ const lengthBytes = 4;
 export function hasWholeKeyData(line: string): boolean {
   const [type, data = ""] = line.split(" ");
   const [first, ...others] = (isBase64(data) && splitStrings(bytesOfBase64(data))) || [];
-  return others.length > 0 && new TextDecoder().decode(first) === type;
+  return first !== undefined && others.length > 0 && new TextDecoder().decode(first) === type;
 }
 
 /** Undefined if the bytes end within a string. */
