@@ -45,6 +45,8 @@ const jobWork = /^src\/capabilities\/board-jobs\/(?!board\/agent-extension|linux
 const settingsWork = /^src\/capabilities\/board-settings\/(?!linux\/settings-part)/;
 /** Loaded when a Service or pod asks for a port of the board. */
 const portWork = /^src\/(network\/board-ports\/|platform\/host\/network\/(ipv6-relay|port-holders))/;
+/** Loaded when the board serves an Ingress. */
+const proxyWork = /^src\/capabilities\/ingress\/(linux\/proxy-files|board\/(proxy-scripts|\w+-config))/;
 /** Loaded when an Ingress has a host in `.local`. */
 const localNameWork = /^src\/(platform\/lan\/host-|capabilities\/ingress\/linux\/name-announcer)/;
 /** `bramble run` needs one of the commands. */
@@ -53,7 +55,7 @@ const otherCommands = /^src\/cli\/(objects\/.*-commands?|program|configuration)\
 const unusedCode =
   /^node_modules\/(mqtt\/node_modules|socks|tar-fs|thread-stream|worker-timers|ws|zod\/v4\/locales(?!\/en\.))\//;
 /** Of the program's text; what it takes in memory is several times that. */
-const kilobytesMax = 2_385;
+const kilobytesMax = 2_375;
 const commandKilobytesMax = 250;
 /** Two trainings of the same program differ by a hundredth. */
 const unlistedShareMax = 0.15;
@@ -84,6 +86,7 @@ it("a plain board loads no voter's code", () => {
         jobWork,
         settingsWork,
         portWork,
+        proxyWork,
         localNameWork,
         otherCommands,
         unusedCode,

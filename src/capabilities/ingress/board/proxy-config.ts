@@ -8,7 +8,7 @@ import { anyHost } from "../contract/ingress-routes.ts";
 import { defaultIngressSettings } from "../contract/ingress-settings.ts";
 import { renderUserLists } from "./access-config.ts";
 import { noRoute, renderPool } from "./pool-config.ts";
-import { type ProxyCertificate, type ProxyPlan, signInPrefix } from "./proxy-plan.ts";
+import { type ProxyCertificate, type ProxyPlan, servesIpv6, signInPrefix } from "./proxy-plan.ts";
 import { renderScripts, signInHeader } from "./proxy-scripts.ts";
 import type { ServerSlots } from "./server-slots.ts";
 
@@ -153,10 +153,6 @@ ${plan.pools.some(({ signInPool }) => signInPool !== undefined) ? renderSignIn(s
   .map((pool) => renderPool(pool, slots, { httpsPort, hasIpv6 }, settings.fleetRanges))
   .sort()
   .join("")}`;
-}
-
-export function servesIpv6({ pools }: ProxyPlan): boolean {
-  return pools.some(({ reach }) => reach.servesIpv6);
 }
 
 function renderBinds(address: string, options: string, { directory, httpPort, httpsPort }: ProxySettings): string {

@@ -298,3 +298,7 @@ function planCertificates(ingresses: readonly Ingress[]): readonly ProxyCertific
   }
   return Array.from(hosts, ([secret, names]) => ({ secret, hosts: names }));
 }
+
+export function servesIpv6({ pools }: ProxyPlan): boolean {
+  return pools.some(({ reach }) => reach.servesIpv6);
+}

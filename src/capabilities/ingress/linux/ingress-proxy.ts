@@ -16,13 +16,12 @@ import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts
 import { isInstalled } from "../../../platform/host/run-command.ts";
 import { ServerRenewal } from "../../../platform/host/server-renewal.ts";
 import type { WantedProxy } from "../board/ingress-view.ts";
-import { servesIpv6 } from "../board/proxy-config.ts";
-import type { SecretData } from "../board/proxy-plan.ts";
+import { type SecretData, servesIpv6 } from "../board/proxy-plan.ts";
 import { assignSlots, type ServerSlots, slotCommands } from "../board/server-slots.ts";
 import { readCertificate } from "./certificates.ts";
 import { isPortFree } from "./free-ports.ts";
 import { installProxy } from "./install-proxy.ts";
-import { activateFiles, contentDigest, type ProxyContent, writeAndCheckFiles, writeServers } from "./proxy-files.ts";
+import type { ProxyContent } from "./proxy-files.ts";
 import {
   createProxyError,
   endFrozenProxy,
@@ -45,6 +44,9 @@ const probesPerQuery = 6;
 const probeAnswerMs = 2_000;
 /** The backoff for installing HAProxy. It is long, because each attempt may download all package lists. */
 const installAgain = { delayMsMin: 4_000, delayMsMax: 600_000 };
+
+/** A board without Ingresses does not load the code that writes a configuration. */
+const loadProxyFiles = () => import("./proxy-files.ts");
 
 const proxyFailed: Fault = {
   reason: "ProxyFailed",
@@ -280,6 +282,7 @@ export class IngressProxy {
     contentWithout: ContentWithout,
     ports: readonly number[],
   ): Promise<void> {
+    const { contentDigest } = await loadProxyFiles();
     const whole = contentWithout([]);
     if (this.#refused !== undefined && this.#refused.digest !== contentDigest(whole)) this.#refused = undefined;
     if (this.#refused === undefined) {
@@ -300,6 +303,7 @@ export class IngressProxy {
     names: readonly string[],
     contentWithout: ContentWithout,
   ): Promise<ReadonlyMap<string, string>> {
+    const { writeAndCheckFiles } = await loadProxyFiles();
     const faultWithout = async (leftOut: Iterable<string>) =>
       (await writeAndCheckFiles(this.#options.directory, this.#spareDirectory, contentWithout(leftOut))).fault;
     const fault = await faultWithout(names);
@@ -316,6 +320,7 @@ export class IngressProxy {
 
   /** Applies the content. If HAProxy refuses it, changes nothing and returns HAProxy's reason. */
   async #applyContent(content: ProxyContent, ports: readonly number[]): Promise<string | undefined> {
+    const { contentDigest, writeAndCheckFiles } = await loadProxyFiles();
     const digest = contentDigest(content);
     if (this.#record?.digest === digest && (await this.#changeServers(this.#record, content))) return undefined;
     const files = this.#spareDirectory;
@@ -333,6 +338,7 @@ export class IngressProxy {
     const commands = slotCommands(slotsFromRecord(running), content.slots);
     if (commands.length === 0) return true;
     const slots = slotsToRecord(content.slots);
+    const { writeServers } = await loadProxyFiles();
     await writeServers(directory, running.files, content);
     // Clear the digest first, so that the next attempt reloads if only some commands arrive.
     await this.#saveRecord({ ...running, digest: "", slots });
@@ -348,6 +354,7 @@ export class IngressProxy {
 
   async #startOrReload(next: Omit<ProxyRecord, "pid" | "startedAt">): Promise<void> {
     const { directory, clock, log } = this.#options;
+    const { activateFiles } = await loadProxyFiles();
     const running = this.#record;
     await activateFiles(directory, next.files);
     try {
