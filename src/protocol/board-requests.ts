@@ -3,13 +3,15 @@
  * the list, and the list ends with its token.
  */
 import { tokenNamespace, tokenSecretName, tokenSecretType } from "../api/board-token.ts";
+import type { Node } from "../api/kinds/node.ts";
 import type { Secret } from "../api/kinds/secret.ts";
 import { base64OfText, textOfBase64 } from "../api/meta/base64.ts";
+import { findCondition } from "../api/meta/condition.ts";
 import { parseTime } from "../api/meta/time.ts";
 import { lifetimes } from "../lib/lifetimes.ts";
 import { jsonAs } from "../lib/parse-json.ts";
 import { toBoardId } from "./join-exchange.ts";
-import { type BoardRequest, boardRequestSchema } from "./waiting-boards.ts";
+import { type Approval, type BoardRequest, boardRequestSchema } from "./waiting-boards.ts";
 
 const keyPrefix = "request-";
 const { boardsMax } = lifetimes.waitingList;
@@ -55,4 +57,18 @@ export function denyRequests(requests: readonly BoardRequest[], keys: ReadonlySe
   const earlier = others.filter(({ decision }) => decision === "denied");
   const forgotten = earlier.slice(0, Math.max(0, earlier.length + denied.length - boardsMax));
   return [...others.filter((each) => !forgotten.includes(each)), ...denied];
+}
+
+/** Undefined unless the board is offline. */
+export function readOfflineSince(node: Node | undefined): string | undefined {
+  const ready = findCondition(node?.status.conditions, "Ready");
+  return ready?.status === "Unknown" ? (ready.lastTransitionTime ?? "") : undefined;
+}
+
+/**
+ * Whether `node`, which has the approved name, is no longer as the administrator found it. Otherwise a board that has
+ * recovered would be replaced at its next reboot, and its data with it.
+ */
+export function hasLapsed({ replaces, offlineSince }: Approval, node: Node | undefined): boolean {
+  return replaces ? node === undefined || readOfflineSince(node) !== offlineSince : node !== undefined;
 }

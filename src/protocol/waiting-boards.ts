@@ -22,6 +22,8 @@ const approvalSchema = z.object({
   labels: z.record(z.string(), z.string()),
   /** Whether the board takes the place of the one that has this name. */
   replaces: z.boolean(),
+  /** When that board had gone offline. The approval holds for this outage alone. */
+  offlineSince: z.string().optional(),
 });
 export type Approval = z.infer<typeof approvalSchema>;
 

@@ -22,12 +22,12 @@ import { admittedKey, type BoardPlace } from "./board-place.ts";
 import { type StoredToken, saveRequests } from "./stored-tokens.ts";
 
 /**
- * One transaction takes the board off the list, gives the name to its key, writes its Node with all labels, and refuses
+ * One transaction takes the board off all lists, gives the name to its key, writes its Node with all labels, and refuses
  * the key that had the name. The successor of a voter is invited; the old voter stays a member until that one is added.
  */
 export function planAdmission(
   { ownerAnnotations, newUid, clock }: ApprovalOptions,
-  token: StoredToken,
+  tokens: readonly StoredToken[],
   key: string,
   approval: Approval,
   place: BoardPlace,
@@ -42,14 +42,14 @@ export function planAdmission(
   const invitation: Mutation = place.isVoter
     ? { type: "put", key: invitationKey(name), value: "{}" }
     : { type: "delete", key: invitationKey(name) };
-  const list = saveRequests(
-    token,
-    token.requests.filter((request) => request.key !== key),
-  );
+  const lists = tokens.flatMap((token) => {
+    const others = token.requests.filter((request) => request.key !== key);
+    return others.length === token.requests.length ? [] : [saveRequests(token, others)];
+  });
   return {
-    compares: [...list.compares, ...place.compares],
+    compares: [...lists.flatMap(({ compares }) => compares), ...place.compares],
     mutations: [
-      ...list.mutations,
+      ...lists.flatMap(({ mutations }) => mutations),
       // A board whose Node was only deleted may still have a certificate for this name.
       ...(place.key === undefined || place.key === key ? [] : [markRemoved(place.key, name, nowMs)]),
       { type: "put", key: boardRecordKey(name), value: JSON.stringify(record) },

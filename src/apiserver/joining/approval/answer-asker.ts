@@ -11,7 +11,7 @@ import { invitationKey } from "../voter-invitation.ts";
 import { planAdmission, removeOldPods } from "./admit-board.ts";
 import type { ApprovalOptions } from "./approval-options.ts";
 import { findAdmitted, findObstacle, readBoardPlace } from "./board-place.ts";
-import { changeToken, readToken, saveRequests } from "./stored-tokens.ts";
+import { changeToken, readToken, readTokens, saveRequests } from "./stored-tokens.ts";
 
 type Words = Pick<BoardRequest, "serial" | "model" | "address" | "name">;
 
@@ -66,7 +66,8 @@ async function admit(options: ApprovalOptions, asker: Asker, key: string): Promi
       await removeOldPods(options, decision.node);
       log.info("a board is being replaced", { node: decision.node, successor: toBoardId(key) });
     }
-    return planAdmission(options, token, key, decision, place);
+    const others = (await readTokens(options)).filter(({ id }) => id !== token.id);
+    return planAdmission(options, [token, ...others], key, decision, place);
   });
   const admitted = await findAdmitted(store, toBoardId(key));
   if (admitted?.key === key) return welcome(options, asker, admitted.node);

@@ -3,6 +3,9 @@ import { randomUUID } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
 import { FleetWithApproval } from "../../../../test/support/apiserver/fleet-with-approval.ts";
 import { tokenSecret } from "../../../api/board-token.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import { epochMs } from "../../../lib/dates.ts";
+import { formatTokenCredential } from "../../../lib/join-token.ts";
 import { createKeyAndCsr } from "../../../platform/pki/board-key.ts";
 import { hashCsrKey } from "../../../platform/pki/fleet-authority.ts";
 import { boardRecordKey } from "../board-record.ts";
@@ -23,7 +26,7 @@ const readRevision = async () => (await read(nodes)).metadata.resourceVersion;
 
 async function setReady(name: string, status: string): Promise<void> {
   const node = await read(`${nodes}/${name}`);
-  const conditions = [{ type: "Ready", status }];
+  const conditions = [{ type: "Ready", status, lastTransitionTime: formatTime(epochMs(fleet.api.clock.now())) }];
   await fleet.api.send("PUT", `${nodes}/${name}/status`, { ...node, status: { ...node.status, conditions } });
 }
 
@@ -132,6 +135,18 @@ describe("an approval", () => {
     expect(await readRevision()).toBe(revision);
   });
 
+  it("takes the board off the lists of all tokens with which it has asked", async () => {
+    const second = { ...fleet.credential, id: "bbbbbb" };
+    const terms = { expiresMs: undefined, voter: false, approval: true, description: "" };
+    await fleet.api.send("POST", tokenPath.replace(/\/[^/]+$/, ""), tokenSecret(second, terms));
+    const board = await fleet.newBoard("1");
+    await board.ask();
+    await board.ask({ token: formatTokenCredential(second) });
+    await fleet.approve({ board: board.id });
+    expect(await board.ask({ token: formatTokenCredential(second) })).toMatchObject({ node: "pi" });
+    expect(Object.keys((await read(tokenPath)).data)).not.toContain(`request-${board.id}`);
+  });
+
   it("can be taken back, and a denial too", async () => {
     const board = await fleet.newBoard("1");
     await board.ask();
@@ -200,15 +215,19 @@ describe("a replacement", () => {
     expect(await board.ask()).toEqual({ pending: "needsNewKey" });
   });
 
-  it("waits while the old board is online again", async () => {
+  it("needs a new approval once the old board has been online again", async () => {
     await addDeadBoard("shed");
     const board = await fleet.newBoard("1");
     await board.ask();
     await fleet.approve({ board: board.id, replaces: "shed" });
     await setReady("shed", "False");
     expect(await board.ask()).toEqual({ pending: "blocked" });
-    expect((await fleet.list()).boards[0]?.obstacle).toContain("shed is online");
+    await expect(fleet.approve({ board: board.id, replaces: "shed" })).rejects.toThrow("shed is online");
+    await fleet.api.clock.advance(60_000);
     await setReady("shed", "Unknown");
+    expect(await board.ask()).toEqual({ pending: "blocked" });
+    expect((await fleet.list()).boards[0]?.obstacle).toContain("shed has been online since the approval");
+    await fleet.approve({ board: board.id, replaces: "shed" });
     expect(await board.ask()).toMatchObject({ node: "shed" });
   });
 

@@ -1,7 +1,7 @@
 /** The place in the fleet that an approval names: who has it now, and whether the new board may take it. */
 import { isNode } from "../../../api/kinds/kind-guards.ts";
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
+import { hasLapsed, readOfflineSince } from "../../../protocol/board-requests.ts";
 import type { Approval } from "../../../protocol/waiting-boards.ts";
 import type { ReplicatedStore } from "../../../replication/ports.ts";
 import type { Compare, StoreKey } from "../../../store/types.ts";
@@ -35,7 +35,8 @@ export async function readBoardPlace({ reader, members }: ReplicatedStore, name:
 }
 
 /** Why the approved board cannot take the place now, with the remedy. It is asked at the approval and at the join. */
-export function findObstacle({ node: name, replaces }: Approval, place: BoardPlace): string | undefined {
+export function findObstacle(approval: Approval, place: BoardPlace): string | undefined {
+  const { node: name, replaces } = approval;
   const { node, key, isVoter, isOnlyVoter } = place;
   if (!replaces) {
     const isTaken = node !== undefined || isVoter;
@@ -44,7 +45,9 @@ export function findObstacle({ node: name, replaces }: Approval, place: BoardPla
   if (node === undefined) return `there is no board ${name} to replace: check the name, or approve it as a new board`;
   if (isOnlyVoter)
     return `${name} is the fleet's only voter, and the fleet stops without it: add the new board under another name, and make it a voter with \`bramble voters add\``;
-  if (findCondition(node.status.conditions, "Ready")?.status !== "Unknown")
+  if (hasLapsed(approval, node))
+    return `${name} has been online since the approval: if you still want it replaced, approve again once it is offline`;
+  if (readOfflineSince(node) === undefined)
     return `${name} is online: move its data away with \`bramble drain ${name} --ignore-daemonsets\`, switch it off, and wait until it shows as offline`;
   if (key === undefined)
     return `the fleet has no record of the key of ${name}, and so could not refuse it: run \`bramble delete node ${name}\`, and approve the new board under that name`;

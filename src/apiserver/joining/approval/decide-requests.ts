@@ -10,7 +10,7 @@ import { boardLabel } from "../../../api/volume-names.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { sameJson } from "../../../lib/same-json.ts";
-import { denyRequests, isListFull } from "../../../protocol/board-requests.ts";
+import { denyRequests, isListFull, readOfflineSince } from "../../../protocol/board-requests.ts";
 import { toBoardId } from "../../../protocol/join-exchange.ts";
 import {
   type Approval,
@@ -52,12 +52,15 @@ export async function approveBoard(options: ApprovalOptions, body: unknown): Pro
   const [{ id, key, name, knownAs }] = own;
   if (id !== request.board.toLowerCase() && knownAs !== undefined && knownAs !== request.replaces)
     throw ApiError.badRequest(`the board ${knownAs} has this serial number too: name the waiting board by its ID`);
+  const node = request.replaces ?? request.name ?? name;
+  const place = await readBoardPlace(options.store, node);
   const approval: Approval = {
-    node: request.replaces ?? request.name ?? name,
+    node,
     labels: request.labels ?? {},
     replaces: request.replaces !== undefined,
+    offlineSince: readOfflineSince(place.node),
   };
-  const obstacle = findObstacle(approval, await readBoardPlace(options.store, approval.node));
+  const obstacle = findObstacle(approval, place);
   if (obstacle !== undefined) throw ApiError.badRequest(obstacle);
   const rival = listed.find((each) => each.key !== key && findApproval(each)?.node === approval.node);
   if (rival !== undefined)
@@ -106,7 +109,7 @@ async function readList(options: ApprovalOptions): Promise<{ tokens: readonly St
     const id = toBoardId(key);
     const approval = findApproval(request);
     const obstacle = approval && findObstacle(approval, await readBoardPlace(store, approval.node));
-    // It has joined with another token, or just now; then it is its own obstacle.
+    // It has joined just now, and is its own obstacle.
     if ((await findAdmitted(store, id)) !== undefined) continue;
     const known = nodes.find(({ object }) => isNode(object) && isSameSerial(object.status.nodeInfo.systemUUID, serial));
     listed.push({

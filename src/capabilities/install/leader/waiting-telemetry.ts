@@ -1,15 +1,19 @@
 /** Reports the boards that wait for approval, as one problem. It has none of their own words, which go into no alert. */
+import { nodeResource } from "../../../api/kinds/node.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import { epochMs } from "../../../lib/dates.ts";
-import { isListFull, readApprovalToken } from "../../../protocol/board-requests.ts";
-import { describeFullList } from "../../../protocol/waiting-boards.ts";
+import { hasLapsed, isListFull, readApprovalToken } from "../../../protocol/board-requests.ts";
+import { type BoardRequest, describeFullList } from "../../../protocol/waiting-boards.ts";
 import type { TelemetryExtension } from "../../../telemetry/extension.ts";
 
 const command = "bramble boards waiting";
 const common = { severity: "warning", kind: "WaitingBoard" } as const;
 
-export const waitingTelemetry: TelemetryExtension = ({ follow, clock }) => {
+export const waitingTelemetry: TelemetryExtension = ({ follow, informers, clock }) => {
   const secrets = follow(secretResource);
+  const nodes = informers.for(nodeResource).cache;
+  const needsDecision = ({ decision }: BoardRequest) =>
+    decision === undefined || (decision !== "denied" && hasLapsed(decision, nodes.get(decision.node)));
   return {
     findInFleet(found) {
       const nowMs = epochMs(clock.now());
@@ -17,7 +21,7 @@ export const waitingTelemetry: TelemetryExtension = ({ follow, clock }) => {
       for (const secret of secrets.values()) {
         const token = readApprovalToken(secret, nowMs);
         if (token === undefined) continue;
-        count += token.requests.filter(({ decision }) => decision === undefined).length;
+        count += token.requests.filter(needsDecision).length;
         if (token.requests.length > 0) found.scheduleRecheck(Math.min(token.expiresMs - nowMs, 86_400_000));
         if (!isListFull(token.requests)) continue;
         const advice = `Boards cannot ask, because ${describeFullList(token.id)}`;
