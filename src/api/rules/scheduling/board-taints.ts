@@ -10,6 +10,9 @@ export const unreachableTaint = "node.kubernetes.io/unreachable";
 /** The reason in the Ready condition of a pod that is unready because its board is not connected. */
 export const boardUnreachable = "BoardUnreachable";
 
+/** The reason in the Ready condition of a Node whose board was replaced, until the new one reports. */
+export const boardReplaced = "BoardReplaced";
+
 /** A disk of the board is full. */
 export const diskPressureTaint = "node.kubernetes.io/disk-pressure";
 

@@ -1,7 +1,7 @@
 /** Builds the Node with which an approved board begins. The board reports the rest. Pure. */
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
-import { unreachableTaint } from "../../../api/rules/scheduling/board-taints.ts";
+import { boardReplaced, unreachableTaint } from "../../../api/rules/scheduling/board-taints.ts";
 import type { Approval } from "../../../protocol/waiting-boards.ts";
 
 export function buildNewNode({ node, labels }: Approval, uid: string, creationTimestamp: string): Node {
@@ -26,7 +26,7 @@ export function buildSuccessorNode(old: Node, { labels }: Approval, ownerAnnotat
     ...findCondition(status.conditions, "Ready"),
     type: "Ready",
     status: "Unknown" as const,
-    reason: "BoardReplaced",
+    reason: boardReplaced,
     message: "the board was replaced, and its successor has not reported yet",
   };
   return {

@@ -50,6 +50,7 @@ function decide(position: Position, boards: Record<string, Board>, asked: Record
     reports: new Map(nodes.map((node) => [node.metadata.name, volumeReportOf(node)])),
     instances: listDataInstances({ ...fleet, claim: name, volumeName: "pv" }),
     isCounted: true,
+    isReplaced: false,
     standbysWithOwnData: [],
   };
   const lookups = { claim: () => claim, standby: () => undefined, roundMs: () => 3_600_000 };

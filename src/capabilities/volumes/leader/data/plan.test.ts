@@ -31,6 +31,7 @@ function factsWith(change: Partial<VolumeFacts>): VolumeFacts {
   return {
     volume: volumeWith({}),
     board: "b1",
+    isReplaced: false,
     claim,
     storageClass: undefined,
     pods: [],
@@ -75,6 +76,7 @@ it.each<[string, Partial<VolumeFacts>, object]>([
   ["a directory that a pod on an earlier release has used", { pods: [started] }, created],
   ["nothing for a finished pod, which may have used an earlier claim of that name", { pods: [finished] }, {}],
   ["a directory that a removed board may have had", { reports: reportsOf({}) }, created],
+  ["a directory that a replaced board may have had", { isReplaced: true }, created],
   ["the class's time in the trash", { storageClass: classWith(" 30D") }, { "bramble.io/trash-time": "30d" }],
   ["the usual time again", { volume: withTrashTime, storageClass: classWith("") }, { "bramble.io/trash-time": null }],
   ["no other time while the class is missing", { volume: withTrashTime }, {}],

@@ -28,6 +28,8 @@ export interface VolumeFacts {
   readonly instances: readonly DataInstance[];
   /** False while the volume's board has a release without positions. */
   readonly isCounted: boolean;
+  /** True from the replacement of the volume's board until its successor reports. */
+  readonly isReplaced: boolean;
   /** The boards that report a promotion as a standby. The planner of copies decides on their data. */
   readonly standbysWithOwnData: readonly string[];
 }
@@ -45,8 +47,8 @@ export function planAnnotations(facts: VolumeFacts): Readonly<Record<string, str
   };
 }
 
-/** Whether the volume may have had a directory. Checks pods too, as old or removed boards may not report it. */
-function mayHaveHadDirectory({ volume, board, pods, reports }: VolumeFacts): boolean {
+/** Whether the volume may have had a directory. Old, removed and replaced boards may not have reported it. */
+function mayHaveHadDirectory({ volume, board, pods, reports, isReplaced }: VolumeFacts): boolean {
   const hasStarted = ({ spec, status }: Pod) =>
     spec.nodeName === board &&
     [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].some(
@@ -54,7 +56,7 @@ function mayHaveHadDirectory({ volume, board, pods, reports }: VolumeFacts): boo
     );
   // Ignores finished pods, which may have used an earlier, deleted claim of the same name.
   const isUsed = pods.some((pod) => !isPodFinished(pod) && hasStarted(pod));
-  return !reports.has(board) || reports.get(board)?.created.includes(volume.metadata.name) || isUsed;
+  return !reports.has(board) || isReplaced || reports.get(board)?.created.includes(volume.metadata.name) || isUsed;
 }
 
 /** Chooses the volume's time in the trash: zero if it is ephemeral, unchanged while its class or claim is missing. */

@@ -12,6 +12,7 @@ import { storageClassResource } from "../../../../api/kinds/storage/storage-clas
 import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
+import { boardReplaced } from "../../../../api/rules/scheduling/board-taints.ts";
 import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { boardLabel } from "../../../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
@@ -79,6 +80,7 @@ export function volumeDataController<T extends ApiObject>(
         backups,
       }),
       isCounted: node === undefined || !lacksFeature(node, "Positions"),
+      isReplaced: node !== undefined && isReplaced(node),
       standbysWithOwnData: allNodes.filter(hasPromoted).map(({ metadata }) => metadata.name),
     };
     const annotations = planAnnotations(facts);
@@ -143,5 +145,9 @@ export function volumeDataController<T extends ApiObject>(
 function listUsedFacts(node: Node): readonly unknown[] {
   const { annotations = {} } = node.metadata;
   const reports = [volumeReportAnnotation, copyReportsAnnotation].map((key) => annotations[key] ?? "");
-  return [...reports, isNodeReady(node), lacksFeature(node, "Positions")];
+  return [...reports, isNodeReady(node), isReplaced(node), lacksFeature(node, "Positions")];
+}
+
+function isReplaced({ status }: Node): boolean {
+  return findCondition(status.conditions, "Ready")?.reason === boardReplaced;
 }
