@@ -340,6 +340,17 @@ it("a board that is away until the deadline has missed a job, and one that joins
   expect(inSlice("b3")).toBeUndefined();
 });
 
+it("a board's result stands when its successor gets the job after the deadline", async () => {
+  const { fleet, team, expectStatus, report } = await startFleet(["b1"]);
+  await team.create("BoardJob", "water", job({ startingDeadlineSeconds: 10 }));
+  await report(["b1"], ["Succeeded"]);
+  await expectStatus("Complete; Succeeded b1");
+  await fleet.pass(11_000);
+  await report(["b1"], ["Missed"]);
+  await fleet.pass(2_000);
+  await expectStatus("Complete; Succeeded b1");
+});
+
 it("a run is a peer of the NetworkPolicies on other boards, but only with an address of its own board", async () => {
   const { fleet, shop, team, report } = await startFleet(["b1", "b2"]);
   const from = [{ podSelector: { matchLabels: { app: "water" } } }];

@@ -51,8 +51,9 @@ function judgeOnce(order: BoardJobOrder, facts: BoardFacts): Standing {
   if (run?.outcome === "Succeeded") return { state: "Succeeded" };
   const isSameVersion = orderBefore?.version === order.version && orderBefore.since === order.since;
   const known = isSameVersion && before !== undefined && hasEnded(before) ? before : undefined;
-  // A board whose record was damaged knows less than the status.
-  const isForgotten = known !== undefined && run?.outcome === "Interrupted" && run.startedMs === undefined;
+  // A board whose record was damaged knows less than the status, and so does its successor after the deadline.
+  const isUnknownToBoard = run?.outcome === "Missed" || (run?.outcome === "Interrupted" && run.startedMs === undefined);
+  const isForgotten = known !== undefined && isUnknownToBoard;
   if (run !== undefined && run.outcome !== "Running" && !isForgotten) return describeTrouble(run);
   if (known !== undefined) return known;
   const heard = report === undefined ? recall(order, facts) : readProgress(order, report);
