@@ -30,7 +30,7 @@ const retryAdvice = "then start this board or `bramble join` again";
  * fleet cannot be reached. Throws another `UsageError` if the board is denied, or its token has ended.
  */
 export async function askForApproval<Joined extends object>(
-  { dataDir, token }: JoinOptions,
+  { dataDir, token, labels = {} }: JoinOptions,
   { node, address }: { readonly node: string; readonly address: string },
   send: (request: JoinRequest, keyPem: string) => Promise<Joined | PendingAnswer>,
 ): Promise<Joined> {
@@ -75,8 +75,9 @@ export async function askForApproval<Joined extends object>(
     await removeWaitingFiles(dataDir);
     throw new ApprovalPending(`${who} has a key that the fleet no longer takes, and asks again with a new one`);
   }
+  const ignored = Object.keys(labels).length > 0 ? ", and gets its labels only from that, not from this board" : "";
   const states = {
-    waiting: `waits for approval. An administrator lets it in with: bramble boards approve ${id}`,
+    waiting: `waits for approval${ignored}. An administrator lets it in with: bramble boards approve ${id}`,
     blocked: "is approved, but cannot join yet: `bramble boards waiting` says why",
     full: "is not on the waiting list, which is full, and keeps trying: see `bramble boards waiting`",
   };

@@ -45,6 +45,8 @@ type Founded = Awaited<ReturnType<typeof found>>;
 
 type Answer = (request: ReturnType<typeof joinRequestSchema.parse>) => Promise<[number, unknown]>;
 
+const brokenOff = Symbol("the connection ends within this body");
+
 /** A voter's API as a joining board meets it; `credentials` are what it presents. */
 async function serve(credentials: { certificatePem: string; keyPem: string; caPem: string }, answer: Answer) {
   const requests: string[] = [];
@@ -56,7 +58,9 @@ async function serve(credentials: { certificatePem: string; keyPem: string; caPe
     for await (const chunk of request) text += chunk;
     const [status, body] =
       request.url === joinPath ? await answer(joinRequestSchema.parse(JSON.parse(text))) : [200, { items: [] }];
-    response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
+    response.writeHead(status, { "content-type": "application/json" });
+    if (body === brokenOff) response.write("{", () => response.destroy());
+    else response.end(JSON.stringify(body));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   closers.push(() => {
@@ -221,6 +225,18 @@ describe("join", () => {
     const failure = await joinFleet(joinOptions(address, fleet.pki.caPem), machine).catch((error: unknown) => error);
     expect(failure).toBeInstanceOf(ApprovalPending);
     expect(String(failure)).toContain("upgrade the fleet");
+  });
+
+  it("goes on waiting for approval after an answer that broke off, and says that its own labels do not count", async () => {
+    const fleet = await found();
+    const answers: [number, unknown][] = [
+      [403, status(403, "this token only lets a board ask")],
+      [200, brokenOff],
+    ];
+    const { address } = await serve(fleet.pki, async () => answers.shift() ?? [200, { pending: "waiting" }]);
+    const options = joinOptions(address, fleet.pki.caPem, { labels: { role: "till" } });
+    await expect(joinFleet(options, machine)).rejects.toThrow(ApprovalPending);
+    await expect(joinFleet(options, machine)).rejects.toThrow("gets its labels only from that");
   });
 
   it("does not keep a certificate that is for another board's key", async () => {

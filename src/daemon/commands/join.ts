@@ -185,7 +185,10 @@ async function askToJoin(
 ): Promise<JoinAnswer | PendingAnswer> {
   const transport = new HttpsTransport({ server, caPem, isProxied: kind === "proxy" });
   try {
-    const reply = await transport.request({ method: "POST", path: joinPath, body });
+    const reply = await transport.request({ method: "POST", path: joinPath, body }).catch((cause: unknown) => {
+      if (cause instanceof UsageError) throw cause;
+      throw new UsageError(`the answer of ${server} broke off (${messageOf(cause)}): try again`, { cause });
+    });
     if (reply.status >= 400) throw explainJoinRefusal(ApiError.fromReply(reply.status, reply.body), body.node);
     const answer = joinAnswerSchema.or(pendingAnswerSchema).safeParse(reply.body);
     if (answer.success) return answer.data;
