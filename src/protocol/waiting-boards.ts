@@ -84,6 +84,8 @@ export const approveAnswerSchema = z.object({
   claims: z.number(),
   /** Whether the replaced board is a voter. */
   isVoter: z.boolean(),
+  /** Whether the fleet's broker is a shared one, which knows the replaced board only by its name. */
+  staysOnBroker: z.boolean(),
 });
 export type ApproveAnswer = z.infer<typeof approveAnswerSchema>;
 
@@ -110,3 +112,6 @@ export function listRemarks({ hasTwin, knownAs, obstacle }: WaitingBoard): reado
 export function describeFullList(token: string): string {
   return `the waiting list of the token ${token} is full, and takes no further board. Approve the boards that you know, and deny the others with \`bramble boards deny --all\`. If it fills again, somebody else has the token: \`bramble token delete ${token}\``;
 }
+
+export const staysOnBrokerWarning =
+  "The fleet's shared broker cannot tell the old card from the new one, and would send it the board's Secrets: erase the old card, or revoke its certificate in that broker.";

@@ -59,8 +59,8 @@ export class FleetWithApproval {
     return showWaitingList(this.#options);
   }
 
-  approve(body: unknown) {
-    return approveBoard(this.#options, body);
+  approve(body: unknown, options: Partial<ApprovalOptions> = {}) {
+    return approveBoard({ ...this.#options, ...options }, body);
   }
 
   deny(boards: unknown) {

@@ -1,6 +1,7 @@
 import type { ApiTransport } from "../../../api/exchange.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import type { Logger } from "../../../lib/logger.ts";
+import type { SharedBroker } from "../../../protocol/join-exchange.ts";
 import type { ReplicatedStore } from "../../../replication/ports.ts";
 
 export interface ApprovalOptions {
@@ -14,6 +15,7 @@ export interface ApprovalOptions {
   readonly ownerAnnotations: readonly string[];
   /** Tells a board that it is invited to become a voter. */
   readonly tellInvited: (node: string, isInvited: boolean) => Promise<void>;
+  readonly sharedBroker?: SharedBroker | undefined;
   readonly newUid: () => string;
   readonly clock: Clock;
   readonly log: Logger;

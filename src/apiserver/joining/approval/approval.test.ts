@@ -231,6 +231,16 @@ describe("a replacement", () => {
     expect(await board.ask()).toMatchObject({ node: "shed" });
   });
 
+  it("warns that a shared broker still takes the old card", async () => {
+    await addDeadBoard("shed");
+    const board = await fleet.newBoard("1");
+    await board.ask();
+    const request = { board: board.id, replaces: "shed" };
+    expect(await fleet.approve(request)).toMatchObject({ staysOnBroker: false });
+    const sharedBroker = { url: "mqtts://broker.home:8883" };
+    expect(await fleet.approve(request, { sharedBroker })).toMatchObject({ staysOnBroker: true });
+  });
+
   it("is refused for the only voter", async () => {
     await addDeadBoard("b1");
     const board = await fleet.newBoard("1");

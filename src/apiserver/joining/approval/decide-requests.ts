@@ -167,16 +167,17 @@ async function findJoined({ store }: ApprovalOptions, { board, name, replaces, l
 }
 
 async function describeApproval(
-  { store, clock }: ApprovalOptions,
+  { store, clock, sharedBroker }: ApprovalOptions,
   { replaces }: ApproveRequest,
   board: Pick<ApproveAnswer, "id" | "node" | "hasJoined">,
 ): Promise<ApproveAnswer> {
-  if (replaces === undefined) return { ...board, claims: 0, isVoter: false };
+  if (replaces === undefined) return { ...board, claims: 0, isVoter: false, staysOnBroker: false };
   const volumes = await readCollection(createObjectStore(store, clock), persistentVolumeResource, undefined);
   return {
     ...board,
     claims: volumes.filter(({ object }) => object.metadata.labels?.[boardLabel] === replaces).length,
     isVoter: store.members.some(({ node }) => node === replaces),
+    staysOnBroker: sharedBroker !== undefined,
   };
 }
 

@@ -17,6 +17,7 @@ import {
   describeDecision,
   describeFullList,
   listRemarks,
+  staysOnBrokerWarning,
   waitingListPath,
   waitingListSchema,
 } from "../../../protocol/waiting-boards.ts";
@@ -83,10 +84,10 @@ export async function approveBoard(
 }
 
 /** What the owner must know after a replacement. Empty if that is nothing. */
-function describeInheritance({ node, claims, isVoter }: ApproveAnswer): string {
+function describeInheritance({ node, claims, isVoter, staysOnBroker }: ApproveAnswer): string {
   const data = `The old card has the data of ${claims === 1 ? "1 claim" : `${claims} claims`}, whose pods wait. To go on from copies or backups, once ${node} is Ready:\n\n    bramble volume promote --board ${node}\n\n`;
   const voter = `The new board becomes a voter in its place. The old card has the fleet's keys: erase it, or run \`bramble rekey\`.\n`;
-  return (claims > 0 ? data : "") + (isVoter ? voter : "");
+  return (claims > 0 ? data : "") + (isVoter ? voter : "") + (staysOnBroker ? `${staysOnBrokerWarning}\n` : "");
 }
 
 export async function denyBoards(fleet: FleetConnection, boards: "all" | readonly string[], io: CliContext) {

@@ -15,6 +15,7 @@ import {
   denyPath,
   describeDecision,
   listRemarks,
+  staysOnBrokerWarning,
   type WaitingBoard,
   type WaitingList,
   waitingListPath,
@@ -93,13 +94,14 @@ function ListedBoards({ old }: { readonly old: string | undefined }) {
   );
 }
 
-function Outcome({ id, node, claims, isVoter }: ApproveAnswer) {
+function Outcome({ id, node, claims, isVoter, staysOnBroker }: ApproveAnswer) {
   return (
     <p class="notice tone-good" role="status">
       {id} is approved. It joins as <a href={hrefOf({ view: "board", node })}>{node}</a> when it next asks, which it
       does at least twice a minute.
       {claims > 0 && " The old card's data is then missing: Recover on that page continues from copies or backups."}
       {isVoter && " It becomes a voter in the old board's place."}
+      {staysOnBroker && ` ${staysOnBrokerWarning}`}
     </p>
   );
 }
