@@ -186,13 +186,13 @@ function boardCertificateOptions({ ExtendedKeyUsage }: X509, days: number) {
   return { usages: [ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth], days };
 }
 
-/** Returns a certificate request's public key, after verifying the request's signature. */
 /** The SHA-256 of a certificate request's key, as in a board's record. Throws like `signBoard`. */
 export async function hashCsrKey(csrPem: string): Promise<string> {
   const key = await verifiedPublicKey(await loadX509(), csrPem);
   return derSha256(new Uint8Array(await crypto.subtle.exportKey("spki", key)));
 }
 
+/** Returns a certificate request's public key, after verifying the request's signature. */
 async function verifiedPublicKey(x509: X509, csrPem: string): Promise<webcrypto.CryptoKey> {
   try {
     const csr = new x509.Pkcs10CertificateRequest(csrPem);
