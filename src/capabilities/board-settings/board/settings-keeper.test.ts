@@ -107,6 +107,15 @@ describe("a board", () => {
     expect(board.searches).toBe(1);
   });
 
+  it("takes settings again that another object has replaced meanwhile", async () => {
+    const { board } = await tried(harmless);
+    board.give({ sshKeys: [{ user: "pi", keys: [] }] }, { uid: "other site" });
+    await board.run(30);
+    board.give(harmless);
+    await board.run(30);
+    expect([board.answer?.state, board.trials]).toEqual(["Applied", 3]);
+  });
+
   it("reads other settings back after the restart of a trial", async () => {
     const { board } = await tried(harmless);
     board.otherOrder = board.order;

@@ -52,7 +52,7 @@ export class TrialRunner {
   }
 
   async begin({ order, passwords, changes, hasSequel, outages }: TrialPlan): Promise<void> {
-    const { bootId, uptimeMs, faults, log } = this.#ports;
+    const { bootId, uptimeMs, faults, orders, log } = this.#ports;
     const trial: Trial = {
       order: idOf(order),
       settings: order.settings,
@@ -67,7 +67,11 @@ export class TrialRunner {
       outages,
     };
     const secrets = [...new Set([...this.#book.record.secrets, ...listSecretNames(order.settings)])].slice(-secretsMax);
-    await this.#book.save({ trial, secrets });
+    // This change may replace settings that the board had earlier. If they are ordered again, that was no change by hand.
+    const outcomes = this.#book.record.outcomes.filter(
+      ({ uid, result }) => result !== "kept" || orders().some((each) => each.uid === uid),
+    );
+    await this.#book.save({ trial, secrets, outcomes });
     log.info("trying new settings", { fields: changes.map(({ field }) => field) });
     this.#wellSinceMs = undefined;
     try {
