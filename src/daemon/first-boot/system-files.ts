@@ -1,6 +1,6 @@
 /** Builds the system files of a Debian board from `bramble.yaml`. Does no I/O. */
+import { pbkdf2Sync } from "node:crypto";
 import type { BootFile, WifiNetwork, WiredNetwork } from "../../cli/boot-file.ts";
-import { preSharedKey } from "../../platform/host/network/pre-shared-key.ts";
 
 export interface SystemFile {
   /** An absolute path. */
@@ -57,4 +57,9 @@ function wifiConfig({ country, network, password }: WifiNetwork): string {
     "}",
     "",
   ].join("\n");
+}
+
+/** Derives the WPA2 key (IEEE 802.11, annex J.4), so that the password itself is not stored. */
+function preSharedKey(network: string, password: string): string {
+  return pbkdf2Sync(password, network, 4096, 32, "sha1").toString("hex");
 }
