@@ -1,5 +1,5 @@
 /** Takes one change from its first write to its verdict. Each phase is on the disk before its work begins. */
-import { messageOf } from "../../../lib/errors.ts";
+import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { describeNewFault, faultKey } from "../../upgrades/contract/new-fault.ts";
 import type { OrderId, Passwords, SettingsOrder } from "../contract/order.ts";
@@ -33,7 +33,7 @@ const forsaken: Failure = { reason: "Unreachable", message: "no other board reac
 const interrupted: Failure = { reason: "Interrupted", message: "it lost power or restarted during the trial" };
 
 export function refusalOf(error: unknown): Failure {
-  return { reason: "Refused", message: toOneLine(messageOf(error), messageLengthMax) };
+  return { reason: "Refused", message: toOneLine(withDiskRemedy(error), messageLengthMax) };
 }
 
 export function idOf({ uid, version, attempt }: OrderId): OrderId {
