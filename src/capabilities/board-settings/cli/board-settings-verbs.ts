@@ -37,7 +37,7 @@ async function askForAnotherTry({ request, io }: ObjectSession, object: PlainObj
   const boards = listBoardsToRetry(settings);
   if (boards.length === 0)
     throw new UsageError(
-      `no board has gone back or was changed by hand (${summarizeBoards(settings.status) || "none is selected"}), so there is nothing to try again: see \`bramble describe boardsettings/${name}\``,
+      `no board has gone back, is unable or was changed by hand (${summarizeBoards(settings.status) || "none is selected"}), so there is nothing to try again: see \`bramble describe boardsettings/${name}\``,
     );
   await mergePatch(request, apiPath({ resource: boardSettingsResource.plural, name }), anotherTryPatch(settings));
   io.out(`boardsettings.bramble.io/${name}: another try on ${formatBoardNames(boards)}\n`);

@@ -65,7 +65,7 @@ it("ends the wait for a stage that has failed, and advises a command that asks f
   expect(code).toBe(1);
   expect(out).toContain("  1 gone back: till-2\n    the network <b>Shop</b> has refused the password\n");
   const [, advised = ""] = /try again with `bramble (.*)`/.exec(err) ?? [];
-  expect((await bramble(advised)).out).toBe("boardsettings.bramble.io/shops: another try on till-2\n");
+  expect((await bramble(advised)).out).toBe("boardsettings.bramble.io/shops: another try on till-2, till-4\n");
   expect((await read()).spec).toEqual({ timeZone: "Europe/Berlin", attempt: 1 });
 });
 

@@ -2,9 +2,9 @@
 import type { BoardSettings } from "./board-settings.ts";
 import { listBoardsIn } from "./board-settings-status.ts";
 
-/** The boards that do nothing until a person asks for another try. */
+/** The boards that do nothing until a person asks for another try. An unable one looks again by itself, but seldom. */
 export function listBoardsToRetry({ status }: BoardSettings): string[] {
-  return listBoardsIn(status, "GoneBack", "Changed");
+  return listBoardsIn(status, "GoneBack", "Unable", "Changed");
 }
 
 /** A merge patch. Sending it twice asks for one try. */

@@ -52,8 +52,9 @@ export function judgeBoard(
   if (state === "OnTrial" || state === "AwaitingReboot") return { state, message };
   const conflict = findConflict(object, node, objects);
   if (conflict !== undefined) return { state: "Conflict", message: conflict };
-  if (state === "Applied" || state === "Prepared" || state === "Unable") return { state, message };
+  if (state === "Applied" || state === "Prepared") return { state, message };
   const isCurrent = answer?.attempt === (spec.attempt ?? 0);
+  if (state === "Unable" && (isCurrent || !isConnected(node))) return { state, message };
   if (isCurrent && (state === "GoneBack" || state === "Changed")) return { state, reason, message };
   if (!isConnected(node)) return { state: "Owed" };
   if (!isCurrent) return { state: "Pending", readiness: "unaware" };

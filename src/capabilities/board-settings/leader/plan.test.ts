@@ -141,6 +141,12 @@ describe("turns", () => {
     expect([listBoardsIn(fleet.plan(), "Owed"), listBoardsIn(fleet.plan(), "Unable")]).toEqual([["a"], ["b", "d"]]);
   });
 
+  it("wait for a new answer from an unable board after another try", () => {
+    const fleet = makeFleet("a b", { ...metered, attempt: 1 });
+    Object.assign(fleet, { away: ["b"], states: { a: "Unable", b: "Unable" } });
+    expect([listBoardsIn(fleet.plan(), "Pending"), listBoardsIn(fleet.plan(), "Unable")]).toEqual([["a"], ["b"]]);
+  });
+
   it("go to no voter while another has one of another object, restarts or is away", () => {
     const only = (name: string) => ({ ...metered, nodeSelector: { matchLabels: { name } } });
     const two = makeFleet("v1 v2 v3", only("v2"), only("v3"));
