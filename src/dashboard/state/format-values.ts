@@ -45,7 +45,8 @@ export function formatLoad(cores: number): string {
 
 /** Gives a reason a capital letter if it begins with a common word. Any other word may be a name, which must stay. */
 export function startSentence(reason: string): string {
-  return reason.replace(/^(?=(an?|the|this|its?|no|nothing|there|all|only|your?|commit|revision) )./, (letter) =>
-    letter.toUpperCase(),
+  return reason.replace(
+    /^(?=(an?|another|the|this|its?|no|nothing|there|all|only|your?|commit|revision) )./,
+    (letter) => letter.toUpperCase(),
   );
 }

@@ -32,7 +32,10 @@ export function ApprovalForm({ board, old, onDone }: ApprovalFormProps) {
   const choice = useSignal<Choice>({ name: board.name, site: "", labels: [], replaces: old ?? "" });
   const isBusy = useSignal(false);
   const failure = useSignal<string | undefined>(undefined);
-  const set = (changed: Partial<Choice>) => (choice.value = { ...choice.value, ...changed });
+  const set = (changed: Partial<Choice>) => {
+    choice.value = { ...choice.value, ...changed };
+    failure.value = undefined;
+  };
   const { name, site, labels, replaces } = choice.value;
   const fleet = boardsByName.value;
   const replaceable = fleet.filter(({ node, availability }) => availability === "offline" || node === replaces);
