@@ -125,6 +125,18 @@ describe("a board", () => {
     expect([board.restarts, board.answer?.state, board.otherAnswer?.state]).toEqual([1, "OnTrial", "Changed"]);
   });
 
+  it("blames no hand if the earlier value is ordered again during a trial", async () => {
+    const { board } = await tried(good);
+    board.give({ config: { keptLogsMaxAge: "4d" } });
+    await board.run(60, { isDone: () => board.restarts > 1 });
+    board.give(good);
+    await board.run(5);
+    expect([board.answer?.state, board.otherAnswer?.state]).toEqual(["OnTrial", "Busy"]);
+    await board.run(300);
+    expect(board.answer?.state).toBe("Applied");
+    expect(board.system.read("etc/bramble/config.yaml")).toContain("keptLogsMaxAge: 3d");
+  });
+
   it("ends a trial whose file can be neither changed nor restored", async () => {
     const { board } = await tried(harmless, ({ system }) => system.write("etc/localtime.new/obstacle", ""));
     expect(board.answer).toMatchObject({ state: "GoneBack", reason: "Refused" });

@@ -146,7 +146,8 @@ export class SettingsKeeper {
   async #reportTrial(tried: Trial["order"], verdict: Verdict): Promise<void> {
     const others = this.#ports.orders().filter(({ uid, version }) => uid !== tried.uid || version !== tried.version);
     const answerFor = async (order: SettingsOrder): Promise<SettingsAnswer> => {
-      const outcome = this.#outcomeOf(order);
+      // The trial of another version has outdated the outcome of this one.
+      const outcome = order.uid === tried.uid ? undefined : this.#outcomeOf(order);
       const last = this.#answers.find(({ uid, version }) => uid === order.uid && version === order.version);
       if (last !== undefined && last.state !== "Ready") return last;
       if (outcome?.result === "kept")
