@@ -92,7 +92,7 @@ function planStatus(object: BoardSettings, view: SettingsView, occupied: Set<str
     conditions: buildConditions(object, progress, view.now),
     boards: groups,
   });
-  if (version === undefined) return summarize({ phase: "Blocked", message: `no board changes, because ${obstacle}` });
+  if (version === undefined) return summarize({ phase: "Blocked", message: obstacle });
   const { staging, isInHours } = stageBoards(object, version, boards, view);
   const admitted = new Set(staging.stages.flatMap((stage) => stage.boards));
   const isOtherVoterBusy = (board: string) =>
