@@ -36,8 +36,11 @@ const trialSchema = z.object({
 export type Trial = z.infer<typeof trialSchema>;
 
 const outcomeSchema = orderIdSchema.extend({
-  /** `partlyKept`: the settings that need a reboot are still to do. `deferred`: an outage has prevented a verdict. */
-  result: z.enum(["kept", "partlyKept", "deferred", "goneBack"]),
+  /**
+   * `partlyKept`: the settings that need a reboot are still to do. `deferred`: an outage has prevented a verdict. `unjudged`:
+   * the same, but another trial would cost another reboot.
+   */
+  result: z.enum(["kept", "partlyKept", "deferred", "unjudged", "goneBack"]),
   failure: failureSchema.optional(),
   outages: z.int().optional(),
 });
@@ -57,17 +60,20 @@ export class RecordBook {
   readonly #ports: Pick<BoardPorts, "writeRecord">;
   #record: SettingsRecord;
   #isWritable = true;
+  #exists: boolean;
 
-  private constructor(ports: Pick<BoardPorts, "writeRecord">, record: SettingsRecord) {
+  private constructor(ports: Pick<BoardPorts, "writeRecord">, record: SettingsRecord, exists: boolean) {
     this.#ports = ports;
     this.#record = record;
+    this.#exists = exists;
   }
 
   /** Throws if the record is damaged: a guess could repeat a change that has failed. */
   static async open(ports: Pick<BoardPorts, "readRecord" | "writeRecord">): Promise<RecordBook> {
-    const record = jsonAs(recordSchema, (await ports.readRecord()) ?? "{}");
+    const text = await ports.readRecord();
+    const record = jsonAs(recordSchema, text ?? "{}");
     if (record === undefined) throw new Error("its record of earlier changes is damaged");
-    return new RecordBook(ports, record);
+    return new RecordBook(ports, record, text !== undefined);
   }
 
   get record(): SettingsRecord {
@@ -79,7 +85,13 @@ export class RecordBook {
     this.#isWritable = false;
     await this.#ports.writeRecord(JSON.stringify(next));
     this.#isWritable = true;
+    this.#exists = true;
     this.#record = next;
+  }
+
+  /** A board with a record goes on answering after a restart, also without an order. */
+  async create(): Promise<void> {
+    if (!this.#exists) await this.save({});
   }
 
   /** Why no trial can be recorded. It writes only if the last write has failed. */

@@ -203,6 +203,21 @@ describe("an interface", () => {
     expect([board.answer?.reason, board.reboots, board.readFiles()]).toEqual(["Unreachable", 2, before]);
   });
 
+  it("gets no verdict from an outage, and no further reboot until it is asked", async () => {
+    const board = new TrialBoard();
+    const before = board.readFiles();
+    board.give({ interfaces: { i2c: true } });
+    await board.run(60, { isDone: () => board.reboots > 0 });
+    board.hasUplink = false;
+    await board.run(300);
+    board.hasUplink = true;
+    await board.run(300);
+    expect([board.answer?.state, board.reboots, board.readFiles()]).toEqual(["Unable", 2, before]);
+    board.give({ interfaces: { i2c: true } }, { attempt: 1 });
+    await board.run(300);
+    expect([board.answer?.state, board.reboots]).toEqual(["Applied", 3]);
+  });
+
   it("that the system has already costs none", async () => {
     const { board, before } = await tried({ interfaces: { spi: false } });
     expect([board.answer?.state, board.reboots, board.readFiles()]).toEqual(["Applied", 0, before]);

@@ -19,6 +19,11 @@ const searchMs = 20_000;
 /** Recheck interval for changes by hand, for means that the system lacks, and for the LAN of a fleet's only voter. */
 const laterMs = 600_000;
 
+const unjudged: Verdict = {
+  state: "Unable",
+  message: "its uplink was down during the trial, so it has the old interfaces, and does not reboot again unasked",
+};
+
 export class SettingsKeeper {
   readonly #ports: BoardPorts;
   readonly #book: RecordBook;
@@ -68,6 +73,7 @@ export class SettingsKeeper {
     const outcome = this.#outcomeOf(order);
     const isAsked = outcome?.attempt !== order.attempt;
     if (outcome?.result === "goneBack" && !isAsked) return { state: "GoneBack", ...outcome.failure };
+    if (outcome?.result === "unjudged" && !isAsked) return unjudged;
     if (outcome?.result === "kept") {
       const verdict = await this.#readBack(settings);
       // An attempt that was meant for other boards must not undo a later change by hand.
@@ -112,7 +118,8 @@ export class SettingsKeeper {
     const changes = first.length > 0 ? first : all;
     const interrupts = changes.some(({ setter }) => setter.effect === "link" || setter.effect === "restart");
     if (interrupts && (await this.#askContainers(order, "due")) !== undefined) return 0;
-    // The leader must know of the trial before the board can vanish in it.
+    // The leader must know of the trial before the board can vanish in it, and later learn of its end.
+    await this.#book.create();
     await this.#reportTrial(order, { state: "OnTrial" });
     if (!(await reachVoter())) return soonMs;
     if (orders().some(({ uid, version, hasTurn }) => uid === order.uid && version === order.version && hasTurn)) {

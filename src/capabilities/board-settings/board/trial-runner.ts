@@ -186,16 +186,16 @@ export class TrialRunner {
     if (failure === undefined) return this.#book.save({ trial: undefined });
     const mayBeOutage = failure.reason === "Unreachable" || failure.reason === "Refused";
     const mayRepeat = !hasEffect(changes, "reboot") && trial.outages + 1 < outagesMax;
-    if (mayBeOutage && mayRepeat) return this.#enter(trial, "returning");
+    if (trial.mustReboot || (mayBeOutage && mayRepeat)) return this.#enter(trial, "returning");
     await this.#book.conclude({ ...order, result: "goneBack", failure });
   }
 
   /** If the old settings reach no voter either, the trial has shown nothing. */
   async #awaitOldLink(trial: Trial): Promise<void> {
     const { uptimeMs, reachVoter } = this.#ports;
-    const { order, failure, outages } = trial;
+    const { order, failure, outages, mustReboot } = trial;
     if (uptimeMs() - trial.sinceMs >= trial.limitMs)
-      return this.#book.conclude({ ...order, result: "deferred", outages: outages + 1 });
+      return this.#book.conclude({ ...order, result: mustReboot ? "unjudged" : "deferred", outages: outages + 1 });
     if (this.#findLostLink(trial) === undefined && (await reachVoter()))
       await this.#book.conclude({ ...order, result: "goneBack", failure });
   }
