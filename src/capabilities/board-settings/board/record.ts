@@ -7,7 +7,11 @@ import { orderIdSchema } from "../contract/order.ts";
 import { settingsSchema } from "../contract/settings.ts";
 import type { BoardPorts } from "./ports.ts";
 
-const failureSchema = z.object({ reason: z.enum(returnReasons), message: z.string() });
+const failureSchema = z.object({
+  reason: z.enum(returnReasons),
+  message: z.string(),
+  isOfDisk: z.boolean().optional(),
+});
 export type Failure = z.infer<typeof failureSchema>;
 
 const trialSchema = z.object({
@@ -38,7 +42,7 @@ export type Trial = z.infer<typeof trialSchema>;
 const outcomeSchema = orderIdSchema.extend({
   /**
    * `partlyKept`: the settings that need a reboot are still to do. `deferred`: an outage has prevented a verdict. `unjudged`:
-   * the same, but another trial would cost another reboot.
+   * a broken disk has, or an outage after a reboot, so a person must ask for the next trial.
    */
   result: z.enum(["kept", "partlyKept", "deferred", "unjudged", "goneBack"]),
   failure: failureSchema.optional(),

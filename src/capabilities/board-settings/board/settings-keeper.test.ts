@@ -142,6 +142,16 @@ describe("a board", () => {
     expect(board.answer).toMatchObject({ state: "GoneBack", reason: "Refused" });
   });
 
+  it("is unable with a read-only system, which says nothing about the change", async () => {
+    const { board } = await tried(harmless, (each) => Object.assign(each, { isReadOnly: true }));
+    expect([board.answer?.state, board.trials]).toEqual(["Unable", 1]);
+    expect(board.answer?.message).toContain("mount the disk writable again");
+    board.isReadOnly = false;
+    board.give(harmless, { attempt: 1 });
+    await board.run(30);
+    expect(board.answer?.state).toBe("Applied");
+  });
+
   it("goes back although its disk has filled up", async () => {
     const { board, before } = await onTrial(cutting);
     board.isDiskFull = true;

@@ -6,7 +6,7 @@ import { HeldRestart } from "../../rollouts/contract/busy/held-restart.ts";
 import type { Passwords, SettingsAnswer, SettingsOrder } from "../contract/order.ts";
 import { type BoardPorts, type NamedSetting, pairWithSetters } from "./ports.ts";
 import { RecordBook, type Trial, type TrialOutcome } from "./record.ts";
-import { idOf, type PlannedChange, refusalOf, TrialRunner } from "./trial-runner.ts";
+import { failedOutcome, idOf, type PlannedChange, refusalOf, TrialRunner } from "./trial-runner.ts";
 
 type Verdict = Omit<SettingsAnswer, "uid" | "version" | "attempt">;
 
@@ -19,10 +19,8 @@ const searchMs = 20_000;
 /** Recheck interval for changes by hand, for means that the system lacks, and for the LAN of a fleet's only voter. */
 const laterMs = 600_000;
 
-const unjudged: Verdict = {
-  state: "Unable",
-  message: "its uplink was down during the trial, so it has the old interfaces, and does not reboot again unasked",
-};
+const outageAfterReboot =
+  "its uplink was down during the trial, so it has the old interfaces, and does not reboot again unasked";
 
 export class SettingsKeeper {
   readonly #ports: BoardPorts;
@@ -73,7 +71,8 @@ export class SettingsKeeper {
     const outcome = this.#outcomeOf(order);
     const isAsked = outcome?.attempt !== order.attempt;
     if (outcome?.result === "goneBack" && !isAsked) return { state: "GoneBack", ...outcome.failure };
-    if (outcome?.result === "unjudged" && !isAsked) return unjudged;
+    if (outcome?.result === "unjudged" && !isAsked)
+      return { state: "Unable", message: outcome.failure?.message ?? outageAfterReboot };
     if (outcome?.result === "kept") {
       const verdict = await this.#readBack(settings);
       // An attempt that was meant for other boards must not undo a later change by hand.
@@ -109,8 +108,7 @@ export class SettingsKeeper {
     const outcome = earlier?.attempt === order.attempt ? earlier : undefined;
     const all = await this.#planChanges(order, passwords, outcome).catch(refusalOf);
     if ("reason" in all || all.length === 0) {
-      const result = "reason" in all ? ({ result: "goneBack", failure: all } as const) : ({ result: "kept" } as const);
-      await this.#book.conclude({ ...idOf(order), ...result });
+      await this.#book.conclude("reason" in all ? failedOutcome(order, all) : { ...idOf(order), result: "kept" });
       return 0;
     }
     // A reboot may be hours away, and would end the trial of the others. So they go first.

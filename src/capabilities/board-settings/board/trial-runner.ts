@@ -1,11 +1,11 @@
 /** Takes one change from its first write to its verdict. Each phase is on the disk before its work begins. */
-import { withDiskRemedy } from "../../../lib/disk-faults.ts";
+import { diskRemedy, withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { describeNewFault, faultKey } from "../../upgrades/contract/new-fault.ts";
 import type { OrderId, Passwords, SettingsOrder } from "../contract/order.ts";
 import { listSecretNames } from "../contract/settings.ts";
 import { type BoardPorts, type NamedSetting, pairWithSetters, type Setter } from "./ports.ts";
-import type { Failure, RecordBook, Trial } from "./record.ts";
+import type { Failure, RecordBook, Trial, TrialOutcome } from "./record.ts";
 
 export interface PlannedChange extends NamedSetting {
   readonly change: unknown;
@@ -33,7 +33,13 @@ const forsaken: Failure = { reason: "Unreachable", message: "no other board reac
 const interrupted: Failure = { reason: "Interrupted", message: "it lost power or restarted during the trial" };
 
 export function refusalOf(error: unknown): Failure {
-  return { reason: "Refused", message: toOneLine(withDiskRemedy(error), messageLengthMax) };
+  const message = toOneLine(withDiskRemedy(error), messageLengthMax);
+  return { reason: "Refused", message, ...(diskRemedy(error) !== undefined && { isOfDisk: true }) };
+}
+
+/** A board's broken disk says nothing about the change. */
+export function failedOutcome(order: OrderId, failure: Failure): TrialOutcome {
+  return { ...idOf(order), result: failure.isOfDisk ? "unjudged" : "goneBack", failure };
 }
 
 export function idOf({ uid, version, attempt }: OrderId): OrderId {
@@ -184,10 +190,10 @@ export class TrialRunner {
     if (errors.length > 0) throw errors[0];
     const { order, failure } = trial;
     if (failure === undefined) return this.#book.save({ trial: undefined });
-    const mayBeOutage = failure.reason === "Unreachable" || failure.reason === "Refused";
+    const mayBeOutage = failure.reason === "Unreachable" || (failure.reason === "Refused" && !failure.isOfDisk);
     const mayRepeat = !hasEffect(changes, "reboot") && trial.outages + 1 < outagesMax;
     if (trial.mustReboot || (mayBeOutage && mayRepeat)) return this.#enter(trial, "returning");
-    await this.#book.conclude({ ...order, result: "goneBack", failure });
+    await this.#book.conclude(failedOutcome(order, failure));
   }
 
   /** If the old settings reach no voter either, the trial has shown nothing. */

@@ -22,6 +22,7 @@ import { temporarySystem } from "./temporary-system.ts";
 
 const configPath = "etc/bramble/config.yaml";
 const rebootArgument = "run/systemd/reboot-param";
+const readOnly = Object.assign(new Error("EROFS: read-only file system"), { code: "EROFS" });
 
 export class TrialBoard {
   readonly system = temporarySystem();
@@ -37,6 +38,8 @@ export class TrialBoard {
   hasUplink = true;
   isOnLan = true;
   isDiskFull = false;
+  /** The system's files are read-only, but not the data directory. */
+  isReadOnly = false;
   /** The firmware ignores all settings. */
   isDeaf = false;
   trials = 0;
@@ -166,7 +169,7 @@ export class TrialBoard {
     const started = { path: join(system.root, configPath), values: this.values, flagged: [], mistakes: {} };
     const inSteps = <Value>(setter: Setter<Value>): Setter<Value> => ({
       ...setter,
-      apply: (...given) => this.#step(() => setter.apply(...given)),
+      apply: (...given) => this.#step(() => (this.isReadOnly ? Promise.reject(readOnly) : setter.apply(...given))),
       keep: (...given) => this.#step(() => setter.keep?.(...given)),
       undo: (...given) => this.#step(() => setter.undo(...given)),
     });
