@@ -134,6 +134,7 @@ class DiskForwarder implements Forwarder {
       listRetained: this.#options.listRetained ?? (() => []),
       settings,
       backlog,
+      parked: parked.queue,
       hasSpaceFor: (bytes) => this.hasSpaceFor(bytes),
       append: (message) => this.#store(message),
       clock,

@@ -22,7 +22,7 @@ const inTransit = { messagesMax: 100, ageMsMax: 5_000 };
 export interface SenderOptions extends PolicyOptions, PublishOptions {
   readonly isMetered: boolean;
   /** Called with the destination's topic for each message that is sent. */
-  readonly onSent: (topic: string, payload: Buffer) => void;
+  readonly onSent: (topic: string, message: StoredMessage) => void;
   /** Called when the cursor has moved. */
   readonly onProgress: () => void;
 }
@@ -170,7 +170,7 @@ export class BacklogSender {
     const bytesPerSecond = settings().bytesPerSecond ?? (isMetered ? meteredBytesPerSecond : defaultBytesPerSecond);
     const noteAnswered = this.#window.noteSent(byteCount, bytesPerSecond);
     const sentMs = pace.noteSent();
-    onSent(publish.topic, message.payload);
+    onSent(publish.topic, message);
     turn.add(entry);
     this.#unanswered.add(entry);
     this.#connection.send(publish.request, ([code = 0]) => {

@@ -118,14 +118,17 @@ export class DestinationLink {
   }
 
   async #connectAndSend(): Promise<Attempt> {
-    const { clock, errors, queue, receiver } = this.#options;
+    const { clock, errors, queue, receiver, repeater } = this.#options;
     const connection = await (this.#state?.connect((will) => this.#connect(will)) ?? this.#connect(undefined));
     const startedMs = clock.monotonicMs();
     errors.setCurrent("connection", undefined);
     await endsWithin(clock, greetingMsMax, this.#greet(connection));
     const sender = new BacklogSender(connection, this.#policy, {
       ...this.#options,
-      onSent: (topic, payload) => receiver.noteSent(topic, payload),
+      onSent: (topic, message) => {
+        receiver.noteSent(topic, message.payload);
+        repeater.noteSent(message);
+      },
       onProgress: () => {
         queue.setReaderActive(true);
         receiver.noteProgress();

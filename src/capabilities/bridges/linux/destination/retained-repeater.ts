@@ -6,16 +6,18 @@ import { type Clock, delay } from "../../../../lib/clock.ts";
 import type { BridgeMessage, ForwarderSettings } from "../../board/forwarder.ts";
 import { findRoute } from "../../board/routes.ts";
 import { fromDestination, type RoutedMessage, readCurrentProperties } from "../broker/routed-message.ts";
-import type { MessageQueue } from "../queue/message-queue.ts";
 
 /** This much is written at once. */
 const batchBytes = 128 * 1_024;
-const spaceRetryMs = 10_000;
+const retryMs = 2_000;
+/** The time in which parked messages have their first round. */
+const parkedMs = 15_000;
 
 export interface RepeaterOptions {
   readonly listRetained: () => Iterable<RoutedMessage>;
-  readonly settings: () => ForwarderSettings;
-  readonly backlog: Pick<MessageQueue, "end" | "state">;
+  readonly settings: () => Pick<ForwarderSettings, "send" | "receive">;
+  readonly backlog: { readonly end: number; readonly state: { readonly cursor: number } };
+  readonly parked: { readonly length: number };
   readonly hasSpaceFor: (bytes: number) => boolean;
   /** Stores a message in the backlog, and reports why if it cannot. */
   readonly append: (message: BridgeMessage) => Promise<void>;
@@ -26,7 +28,10 @@ export class RetainedRepeater {
   readonly #options: RepeaterOptions;
   /** For each retained message, the end of the backlog after its last copy. */
   readonly #ends = new WeakMap<BridgeMessage, number>();
-  readonly #due = new Set<RoutedMessage>();
+  /** By topic. */
+  readonly #due = new Map<string, RoutedMessage>();
+  /** The end of the backlog when the session began. After a restart, any retained message may still be before it. */
+  #sessionEnd = 0;
   readonly #stopping = new AbortController();
   #running: Promise<void> | undefined;
 
@@ -47,9 +52,16 @@ export class RetainedRepeater {
 
   noteNewSession(): void {
     if (this.#stopping.signal.aborted) return;
-    const { cursor } = this.#options.backlog.state;
-    for (const message of this.#listOwn()) if ((this.#ends.get(message) ?? 0) <= cursor) this.#due.add(message);
+    const { state, end } = this.#options.backlog;
+    this.#sessionEnd = end;
+    for (const message of this.#listOwn())
+      if ((this.#ends.get(message) ?? 0) <= state.cursor) this.#due.set(message.topic, message);
     if (this.#due.size > 0) this.#running ??= this.#repeatAll();
+  }
+
+  /** Call this for each message that leaves. */
+  noteSent({ topic, payload, retain }: BridgeMessage): void {
+    if (retain && this.#due.get(topic)?.payload.equals(payload)) this.#due.delete(topic);
   }
 
   async stop(): Promise<void> {
@@ -58,12 +70,14 @@ export class RetainedRepeater {
   }
 
   async #repeatAll(): Promise<void> {
-    const { hasSpaceFor, clock } = this.#options;
+    const { backlog, parked, hasSpaceFor, clock } = this.#options;
     const { signal } = this.#stopping;
+    if (parked.length > 0) await delay(clock, parkedMs, signal).catch(() => {});
     while (this.#due.size > 0 && !signal.aborted) {
       // Repetitions must not push readings out of a long backlog.
-      if (hasSpaceFor(batchBytes)) await Promise.allSettled(this.#appendBatch());
-      else await delay(clock, spaceRetryMs, signal).catch(() => {});
+      const mayAppend = backlog.state.cursor >= this.#sessionEnd && hasSpaceFor(batchBytes);
+      if (mayAppend) await Promise.allSettled(this.#appendBatch());
+      else await delay(clock, retryMs, signal).catch(() => {});
     }
     this.#running = undefined;
   }
@@ -74,9 +88,9 @@ export class RetainedRepeater {
     const current = new Set(this.#listOwn());
     const appended: Promise<void>[] = [];
     let bytes = 0;
-    for (const message of this.#due) {
+    for (const message of this.#due.values()) {
       if (bytes >= batchBytes) break;
-      this.#due.delete(message);
+      this.#due.delete(message.topic);
       if (!current.has(message)) continue;
       bytes += message.bytes;
       const properties = readCurrentProperties(message, clock.monotonicMs());
