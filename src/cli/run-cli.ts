@@ -52,10 +52,10 @@ async function findAccessAdvice(error: unknown, args: readonly string[], lists: 
     return ": the fleet refuses this kubeconfig's token or certificate, which may be revoked or expired; an administrator can make a new kubeconfig with `bramble access grant`";
   const [, verb = "", resource, scope = ""] =
     /User ".*" cannot (\w+) resource "(.*?)"(.*)/.exec(messageOf(error)) ?? [];
-  if (resource === undefined) return "";
+  if (resource === undefined && !messageOf(error).includes(" is forbidden: ")) return "";
   if ((await import("./leading-options.ts")).findCommandWord(args) === "dashboard")
-    return "; this command is for administrators: ask one for a link from Access > Give access in the dashboard";
-  if (!scope.includes(" at the cluster scope")) return "";
+    return "; ask an administrator for a link from Access > Give access in the dashboard";
+  if (resource === undefined || !scope.includes(" at the cluster scope")) return "";
   const isRead = ["get", "list", "watch"].includes(verb);
   // Commands for devices and data also begin by listing the boards.
   if (isRead && resource === "nodes")
