@@ -17,7 +17,16 @@ const sourceBuild = "source";
 /** The `bramble` command of a build that `makeBuild` has returned. */
 export function programOf(build: string): string {
   if (build === sourceBuild) return join(import.meta.dirname, "bramble-from-source.sh");
-  return join(build === ownBuild ? repository : join(buildsDirectory, build), "scripts/bramble");
+  return join(rootOf(build), "scripts/bramble");
+}
+
+/** The starter that a package of this build installs. A fleet's upgrade does not replace it. */
+export function starterOf(build: string): string {
+  return join(rootOf(build), "packaging/starter");
+}
+
+function rootOf(build: string): string {
+  return build === ownBuild || build === sourceBuild ? repository : join(buildsDirectory, build);
 }
 
 /**

@@ -80,7 +80,7 @@ export interface LabRequest {
   readonly engines?: readonly string[];
   /** Boards that run the build of another commit than this checkout's, by name. */
   readonly builds?: Readonly<Record<string, string>>;
-  /** Instead of builds: the boards run behind the starter, and can upgrade themselves. */
+  /** The boards run their builds behind the starter, and can upgrade themselves. */
   readonly package?: LabPackage;
   /** All boards have the processor and the memory of this model, and an SD card. */
   readonly like?: ModelName | undefined;
@@ -192,8 +192,9 @@ async function startBoards(record: LabRecord, request: LabRequest, builds: Reado
   const { name, boards } = record;
   for (const board of boards) {
     if (record.like !== undefined || request.hasCards === true) await insertCard(name, board.name);
-    if (request.package === undefined) installBuild(record, board, builds.get(board.name) ?? ownBuild);
-    else installPackage(name, board.name, request.package);
+    const build = builds.get(board.name) ?? ownBuild;
+    if (request.package === undefined) installBuild(record, board, build);
+    else installPackage(name, board.name, build, request.package);
   }
   await forEachBoard(boards, (board) => powerOn(record, board));
   request.say(`${boards.length} boards have power`);

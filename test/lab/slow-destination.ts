@@ -5,7 +5,7 @@ import { Mosquitto } from "../support/platform/mqtt/mosquitto.ts";
 import type { Lab } from "./lab.ts";
 import { uplinkAddress } from "./lab-names.ts";
 
-interface SlowDestination extends AsyncDisposable {
+export interface SlowDestination extends AsyncDisposable {
   /** For the boards. */
   readonly url: string;
   /** The boards' way to the broker. Its faults leave the reader's subscription in place, which a restart of Mosquitto would not. */

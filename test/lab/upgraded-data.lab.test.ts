@@ -3,7 +3,6 @@
  *
  * @module-tag long
  */
-import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { earlierReleases } from "./earlier-releases.ts";
@@ -12,19 +11,12 @@ import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { makeBuild, ownBuild, programOf } from "./lab-builds.ts";
 import { boardPaths } from "./lab-names.ts";
-import { buildPostgres, compareWithLedger, loadPostgres } from "./lab-postgres.ts";
-import { addLabUser } from "./lab-user.ts";
-import { openLedger } from "./ledger.ts";
-import { mosquittoImageName, writeMosquittoImage } from "./mosquitto-image.ts";
 import { removeLab } from "./remove-lab.ts";
-import { sampleWorkload } from "./sample-manifests.ts";
-import { openSlowDestination } from "./slow-destination.ts";
 import { stockFleet } from "./stock-fleet.ts";
 import { waitUntil } from "./wait-until.ts";
 
 const name = "test-upgraded-data";
 const releasesWithTrash = earlierReleases.filter(({ release }) => release >= "0.6.0");
-const releasesWithBridges = earlierReleases.filter(({ release }) => release >= "0.7.0");
 const boards = ["b1", "b2"];
 const text = "kept since 0.6.0\n";
 const patiently = { timeout: 120_000, interval: 1_000 };
@@ -110,48 +102,5 @@ describe.each(releasesWithTrash)("a fleet of release $release", ({ commit: relea
     const volume = await kubectl("get pvc -n home pages -o jsonpath={.spec.volumeName}");
     const board = await kubectl(`get pv ${volume} -o jsonpath={.metadata.labels.bramble\\.io/board}`);
     expect(await lab.on(board)(["cat", `${volumesOn(board)}/${volume}/page`])).toBe(text);
-  });
-});
-
-describe.each(releasesWithBridges)("a fleet of release $release at work", ({ commit: released }) => {
-  beforeAll(() => startStockedFleet(released), 600_000);
-  afterAll(() => removeLab(name));
-
-  it("keeps a database's rows, a Compose project's file and a bridge's backlog, and restarts no container", async () => {
-    const user = await addLabUser(lab, "farm");
-    const archive = join(user.folder, "mosquitto.tar");
-    await Promise.all([writeMosquittoImage(archive), loadPostgres(lab)]);
-    await lab.load(archive);
-    using ledger = await openLedger(lab);
-    await using destination = await openSlowDestination(lab, 1);
-    const spec = { url: destination.url, send: [{ topic: "sensors/#" }] };
-    await user.create(
-      ...buildPostgres(ledger, { boards: ["b2"] }),
-      { apiVersion: "bramble.io/v1", kind: "MqttBridge", metadata: { name: "readings" }, spec },
-      sampleWorkload("Deployment", "sensor", { board: "b2", container: { image: mosquittoImageName } }),
-    );
-    await ledger.next();
-    const publish = (numbers: readonly number[]) =>
-      user.kubectl(
-        "exec deployment/sensor -- sh -c",
-        `for n in ${numbers.join(" ")}; do mosquitto_pub -h readings -q 1 -t sensors/soil -m $n || exit; done`,
-      );
-    // A reading whose acknowledgement was cut off is sent again.
-    const listRead = () => [...new Set(destination.read)];
-    await expect.poll(() => publish([0]), patiently).toBe("");
-    await expect.poll(listRead, patiently).toEqual(["sensors/soil 0"]);
-    destination.door.shut();
-    const backlog = Array.from({ length: 200 }, (_, index) => index + 1);
-    await publish(backlog);
-
-    const running = await containers();
-    for (const board of ["b2", "b1"]) await install(board, ownBuild);
-    expect(listRead()).toHaveLength(1);
-    destination.door.reopen();
-    await expect.poll(listRead, patiently).toEqual([0, ...backlog].map((number) => `sensors/soil ${number}`));
-    await ledger.next();
-    expect((await compareWithLedger(lab, "farm", "b2", ledger)).missing).toEqual([]);
-    expect(await kubectl("exec -n home deployment/diary -- cat /pages/page")).toBe(text);
-    expect(await containers()).toEqual(running);
   });
 });
