@@ -47,9 +47,7 @@ function runWithOwnNode() {
     );
     process.exit(1);
   }
-  // As in `scripts/bramble`.
-  const hidden = words.map((word) => word.replace(/^--experimental-/, "not-for-node:$&"));
-  const child = spawn(node, ["--", program, ...hidden], { stdio: "inherit" });
+  const child = spawn(node, ["--", program, ...words], { stdio: "inherit" });
   // The terminal sends Ctrl-C to both processes, and on Windows a signal from here would allow no cleaning up.
   process.on("SIGINT", () => {});
   for (const signal of ["SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));

@@ -25,6 +25,16 @@ const contentTypes: Readonly<Record<string, string>> = {
  */
 const interpretSchemas = "globalThis.__zod_globalConfig??={jitless:true};";
 
+/** Each of zod's types can describe itself as a JSON Schema, which no page asks for. */
+const withoutJsonSchemas: Plugin = {
+  name: "without-json-schemas",
+  setup({ onLoad }) {
+    onLoad({ filter: /zod.v4.classic.schemas\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8").replace(/^ *inst\._zod\.processJSONSchema = .*processors\..*;$/gm, ""),
+    }));
+  },
+};
+
 /** Sizes are in bytes, compressed with Brotli. */
 export interface DashboardSizes {
   /** What a browser fetches before anything is shown. */
@@ -115,7 +125,7 @@ function buildOptions(outdir: string, laterEntries: ReadonlySet<string> = new Se
     banner: { js: interpretSchemas },
     metafile: true,
     logLevel: "warning",
-    plugins: [rewriteImports(laterEntries)],
+    plugins: [rewriteImports(laterEntries), withoutJsonSchemas],
   } satisfies BuildOptions;
 }
 

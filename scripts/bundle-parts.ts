@@ -55,7 +55,7 @@ export async function bundleParts(entryPoint: string, level: LevelPlace): Promis
 async function readSources(entry: string): Promise<readonly Module[]> {
   const sources = new Map<string, Module>();
   let generated: ReadonlyMap<string, string> = new Map();
-  for (let next = [entry]; next.length > 0; ) {
+  for (let next = [entry]; next.length > 0;) {
     if (next.includes(prebuiltOpenApiFile)) generated = await generateOpenApiSources();
     const found = await Promise.all(next.map((name) => toModule(name, generated.get(name) ?? readSource(name))));
     for (const source of found) sources.set(source.name, source);

@@ -26,7 +26,7 @@ export const bundledVersion = buildVersion(root);
 export const buildConstants = { bundledCommit: headCommit(), bundledVersion: JSON.stringify(bundledVersion) };
 
 export const outputOptions = {
-  target: "node24",
+  target: "node26",
   minifyWhitespace: true,
   minifySyntax: true,
   // Where the program fails, Node shows the line: it must not be megabytes long.

@@ -11,7 +11,7 @@
 # Every purpose gets the Node packages.
 
 for_check() {
-  need npm npm
+  node_packages
 }
 
 for_unit() {
@@ -134,7 +134,7 @@ for_install() {
 
 for_firmware() {
   arm64_disks
-  need npm npm
+  node_packages
   need bmaptool bmap-tools
   need faketime faketime
   need fdtput device-tree-compiler
@@ -167,8 +167,14 @@ for_systems() {
 
 # Needs that several purposes share.
 
-program() {
+node_packages() {
   need npm npm
+  # The pinned Node needs it. Other systems than Debian have no folder for each architecture.
+  compgen -G '/usr/lib*/libatomic.so.1' >/dev/null || need '/usr/lib/*/libatomic.so.1' libatomic1
+}
+
+program() {
+  node_packages
   need_build
 }
 

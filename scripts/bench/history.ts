@@ -130,7 +130,7 @@ async function measureWrites({ directory }: BenchRun, hasProblems: boolean) {
     const before = await disk.bytesWritten();
     let bytes = 0;
     let hours = 0;
-    for (let isRewritten = false; !isRewritten; ) {
+    for (let isRewritten = false; !isRewritten;) {
       hours += 1;
       const isTroubled = hasProblems && (hours * hourMs) % lifetimes.savedCharts.everyMs === 0;
       // Only a problem saves the minutes, so other hours need fewer samples.

@@ -31,7 +31,7 @@ if (host === "serve") {
     const sentMs = performance.now();
     if (sentMs > beganMs + warmUpMs + Number(seconds) * 1_000) break;
     socket.write(Buffer.alloc(64));
-    for (let left = 64; left > 0; ) {
+    for (let left = 64; left > 0;) {
       const [chunk]: Buffer[] = await once(socket, "data");
       left -= chunk?.length ?? 0;
     }

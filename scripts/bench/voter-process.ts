@@ -91,7 +91,7 @@ async function open(message: unknown): Promise<void> {
     await http.close();
     await events.close();
     await voter.close();
-    process.disconnect();
+    process.disconnect?.();
   };
   const control = async (on: boolean) => {
     if (on) work.start(termLed, fail);
@@ -136,5 +136,5 @@ function tell(report: Report): void {
 function fail(error: unknown): void {
   tell({ type: "failed", message: messageOf(error) });
   process.exitCode = 1;
-  process.disconnect();
+  process.disconnect?.();
 }

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type BlockRange, blockMapText, freeBlocksOf, joinRanges, withoutRanges } from "./block-map.ts";
 
@@ -11,8 +11,8 @@ const blocksOf = (ranges: readonly BlockRange[]) =>
 const sha256 = (text: string) => createHash("sha256").update(text).digest("hex");
 
 describe("ranges of blocks", () => {
-  it("are joined without losing or gaining a block", () => {
-    fc.assert(
+  it("are joined without losing or gaining a block", async () => {
+    await fc.assert(
       fc.property(fc.array(range), (ranges) => {
         const joined = joinRanges(ranges);
         expect(blocksOf(joined)).toEqual(blocksOf(ranges));
@@ -23,8 +23,8 @@ describe("ranges of blocks", () => {
     );
   });
 
-  it("leave exactly what is not a hole", () => {
-    fc.assert(
+  it("leave exactly what is not a hole", async () => {
+    await fc.assert(
       fc.property(range, fc.array(range), (whole, holes) => {
         expect(blocksOf(withoutRanges(whole, holes))).toEqual(blocksOf([whole]).difference(blocksOf(holes)));
       }),

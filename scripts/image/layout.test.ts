@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { counterOffsetsBytes, layoutOf, mibBytes, partitionTable } from "./layout.ts";
 import { hasSlots, knownBoards, readRecipe } from "./recipe.ts";
@@ -11,8 +11,8 @@ const partitions = fc.record({
 });
 
 describe("a layout", () => {
-  it("gives every partition its size, aligned, apart from the others and within the image", () => {
-    fc.assert(
+  it("gives every partition its size, aligned, apart from the others and within the image", async () => {
+    await fc.assert(
       fc.property(partitions, fc.constantFrom(...knownBoards().map(readRecipe)), (wanted, recipe) => {
         const { partitions: placed, imageBytes } = layoutOf({ ...recipe, partitions: wanted });
         expect(placed.map(({ role }) => role).join()).toBe(

@@ -14,7 +14,7 @@ const markdown = new MarkdownIt().use(anchor, {
 // Wide tables and commands scroll by themselves, also by keyboard.
 markdown.renderer.rules["table_open"] = () => '<div class="table" tabindex="0"><table>';
 markdown.renderer.rules["table_close"] = () => "</table></div>";
-markdown.renderer.rules.fence = (tokens, index) =>
+markdown.renderer.rules["fence"] = (tokens, index) =>
   `<pre tabindex="0"><code>${escapeHtml(tokens[index]?.content ?? "")}</code></pre>`;
 
 export const { escapeHtml } = markdown.utils;
@@ -39,7 +39,7 @@ export function renderBlocks(blocks: Token[]): string {
 
 /** The address of a link or a picture; undefined for other tokens. */
 export function readLink(token: Token): string | undefined {
-  return token.attrGet("href") ?? token.attrGet("src") ?? undefined;
+  return (token.attrGet("href") ?? token.attrGet("src"))?.toString();
 }
 
 /** The text of a block, without its markup. */

@@ -52,7 +52,7 @@ function readPage(path: string): Page {
     const opening = blocks[index - 1];
     if (opening?.type === "heading_open") {
       const level = Number(opening.tag.slice(1));
-      sections.push({ level, heading: readText(block), anchor: opening.attrGet("id") ?? "", blocks: [] });
+      sections.push({ level, heading: readText(block), anchor: String(opening.attrGet("id") ?? ""), blocks: [] });
     } else sections.at(-1)?.blocks.push(block);
   }
   return { path, title: sections[0]?.heading ?? path, text, sections };

@@ -10,7 +10,7 @@ import { runTool } from "./run-tool.ts";
 export interface NodeRuntime {
   readonly program: string;
   readonly licence: string;
-  /** 24.21.0 */
+  /** 26.15.1 */
   readonly version: string;
 }
 

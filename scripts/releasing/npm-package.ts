@@ -17,7 +17,7 @@ const manifest = {
   type: packageJson.type,
   engines: packageJson.engines,
   bin: packageJson.bin,
-  scripts: { postinstall: packageJson.scripts.postinstall },
+  scripts: { preinstall: packageJson.scripts.preinstall, postinstall: packageJson.scripts.postinstall },
   optionalDependencies: packageJson.optionalDependencies,
   allowScripts: packageJson.allowScripts,
 };

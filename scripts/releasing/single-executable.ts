@@ -17,8 +17,8 @@ import { dashboardInputs } from "../bundle-dashboard.ts";
 import { type BundledPart, bundleParts } from "../bundle-parts.ts";
 import { type Architecture, runnerOf } from "./architectures.ts";
 import { type Component, listComponents } from "./components.ts";
+import { dropLibatomic } from "./drop-libatomic.ts";
 import { appendEmbeddedIndex } from "./embedded-index.ts";
-import { ignoreConfigFiles } from "./ignore-config-files.ts";
 import { compileParts, nodeFlags } from "./node-flags.ts";
 import { nodeRuntime } from "./node-runtime.ts";
 import { writeParts } from "./parts-file.ts";
@@ -26,8 +26,6 @@ import { runTool } from "./run-tool.ts";
 import { stripSymbols } from "./strip-symbols.ts";
 
 const root = join(import.meta.dirname, "../..");
-/** What Node looks for in itself; the last digit is what says that something was put in. */
-const fuse = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
 /** All architectures have the same parts. */
 let bundling: Promise<readonly BundledPart[]> | undefined;
 
@@ -47,9 +45,9 @@ export async function makeSingleExecutable(
   const first = path("first.cjs");
   const parts = path("parts");
   const compiled = path("compiled");
-  const blob = path("blob");
+  const whole = path("whole");
   const stripped = stripSymbols(readFileSync(runtime.program));
-  ignoreConfigFiles(stripped, architecture);
+  dropLibatomic(stripped, architecture);
   writeFileSync(node, stripped, { mode: 0o755 });
   writeFileSync(first, await bundleEntry(join(root, "src/daemon/single-executable.ts")));
   bundling ??= bundleParts(join(root, "src/daemon/main.ts"), "carried");
@@ -68,9 +66,10 @@ export async function makeSingleExecutable(
   writeFileSync(
     path("sea.json"),
     JSON.stringify({
-      // By name alone: the path goes into the blob, and the directory is another one each time.
+      // By name alone: the path goes into the executable, and the directory is another one each time.
       main: basename(first),
-      output: blob,
+      executable: node,
+      output: whole,
       disableExperimentalSEAWarning: true,
       // Without `--`, Node takes the user's `--env-file` for itself.
       execArgv: [...nodeFlags, "--"],
@@ -79,16 +78,11 @@ export async function makeSingleExecutable(
       assets,
     }),
   );
-  // Without V8's code for the main script, the blob depends only on Node's version.
+  // Without V8's code for the main script, what Node adds depends only on its version.
   assert(process.versions.node === runtime.version, "the pinned Node builds the executable");
-  await runTool([process.execPath, "--experimental-sea-config", path("sea.json")], { cwd: scratch });
-  await runTool([
-    process.execPath,
-    join(root, "node_modules/postject/dist/cli.js"),
-    ...[node, "NODE_SEA_BLOB", blob, "--sentinel-fuse", fuse],
-  ]);
-  appendEmbeddedIndex(node, assets);
-  copyFileSync(node, `${outfile}.new`);
+  await runTool([process.execPath, "--build-sea", path("sea.json")], { cwd: scratch });
+  appendEmbeddedIndex(whole, assets);
+  copyFileSync(whole, `${outfile}.new`);
   chmodSync(`${outfile}.new`, 0o755);
   // In one step: somebody may be running the old one.
   renameSync(`${outfile}.new`, outfile);

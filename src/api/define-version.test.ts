@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { objectOf } from "../../test/support/api/arbitrary-object.ts";
 import { builtInKinds } from "../daemon/lists/kinds.ts";
@@ -24,8 +24,8 @@ describe.each(
   const isCompleted = resource.kind === "CustomResourceDefinition";
   const storedObject = objectOf(stored.schema).map((object) => (isCompleted ? toStored(fromStored(object)) : object));
 
-  it("is stored without loss", () => {
-    fc.assert(
+  it("is stored without loss", async () => {
+    await fc.assert(
       fc.property(objectOf(resource.schema), (object) => {
         const kept = toStored(object);
         expect(kept).toMatchObject({ apiVersion: apiVersionOfResource(stored), kind: stored.kind });
@@ -36,8 +36,8 @@ describe.each(
     );
   });
 
-  it("shows what was stored without loss", () => {
-    fc.assert(
+  it("shows what was stored without loss", async () => {
+    await fc.assert(
       fc.property(storedObject, (object) => {
         const shown = fromStored(object);
         expect(shown).toMatchObject({ apiVersion: apiVersionOfResource(resource), kind: resource.kind });

@@ -1,4 +1,5 @@
 /** What it costs a voter to replace a DaemonSet's pods on boards with real agents. It is counted, not timed. */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,6 +8,7 @@ import { startTestAgent, type TestAgent } from "../../test/support/agent/start-t
 import { TestMounts, TestSliceStore, testFacts } from "../../test/support/agent/test-board.ts";
 import { BoardCable } from "../../test/support/boards/board-cable.ts";
 import { SmallFleet } from "../../test/support/boards/small-fleet.ts";
+import { isUsingFiles } from "../../test/support/lib/file-work.ts";
 import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
 import { eventResource } from "../api/kinds/event.ts";
 import { podResource } from "../api/kinds/pod.ts";
@@ -72,14 +74,13 @@ async function startBoard(number: number): Promise<TestAgent> {
 
 /** Time stands still while agents write files and the voter signs tokens, so that the machine's speed changes no count. */
 async function pass(durationMs: number): Promise<void> {
-  const isWriting = () => process.getActiveResourcesInfo().some((name) => /^(FSReq|CloseReq)/.test(name));
   const isSigning = () =>
     requests.mock.calls.some(
       ([{ path }], at) => path.endsWith("/token") && requests.mock.settledResults[at]?.type === "incomplete",
     );
   for (let passedMs = 0; passedMs < durationMs; passedMs += 20) {
     await fleet.pass(20);
-    while (isWriting() || isSigning()) await new Promise(setImmediate);
+    while (isUsingFiles() || isSigning()) await new Promise(setImmediate);
   }
 }
 

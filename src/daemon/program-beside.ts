@@ -5,9 +5,6 @@ import { dirname, join } from "node:path";
 import { rangeReader } from "../platform/host/range-reader.ts";
 import { runParts } from "./program-parts.ts";
 
-// `scripts/bramble` hides the words that Node would take for itself.
-process.argv = process.argv.map((word) => word.replace(/^not-for-node:(?=--experimental-)/, ""));
-
 const [, entryPoint = ""] = process.argv;
 const path = join(dirname(entryPoint), "bramble.parts");
 // Keep the file open, so that it stays readable if an update replaces it while the program runs.

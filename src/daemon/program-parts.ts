@@ -97,7 +97,7 @@ export function partLoader(
 /** The place of the hash of V8's flags in its code cache (`SerializedCodeData` in V8's `code-serializer.h`). */
 const flagsHashAt = 12;
 /** The V8 whose code has the hash there, and whose bytecode depends on no flag that a board changes. */
-const testedV8 = "13.6.";
+const testedV8 = "14.6.";
 
 /**
  * Returns a function that compiles parts, with their code if V8 accepts that of the first part.

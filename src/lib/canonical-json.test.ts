@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { canonicalJson } from "./canonical-json.ts";
 import { fnv1a } from "./fnv.ts";
@@ -8,8 +8,8 @@ describe("canonicalJson", () => {
     expect(canonicalJson({ b: 1, a: { d: undefined, c: [2, 1] } })).toBe('{"a":{"c":[2,1]},"b":1}');
   });
 
-  it("is JSON for the same value", () => {
-    fc.assert(
+  it("is JSON for the same value", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         expect(JSON.parse(canonicalJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
       }),

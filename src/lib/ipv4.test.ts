@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   addressAt,
@@ -19,8 +19,8 @@ const prefix = (text: string) => {
 };
 
 describe("addresses", () => {
-  it("survive being read and written", () => {
-    fc.assert(
+  it("survive being read and written", async () => {
+    await fc.assert(
       fc.property(fc.nat(0xffffffff), (address) => {
         expect(parseAddress(formatAddress(address))).toBe(address);
       }),

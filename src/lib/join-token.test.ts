@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { UsageError } from "./errors.ts";
 import { formatJoinToken, newTokenCredential, parseJoinToken, parseTokenCredential } from "./join-token.ts";
@@ -7,8 +7,8 @@ import { seededRandom } from "./random.ts";
 const caSha256 = "0f".repeat(32);
 
 describe("join tokens", () => {
-  it("survive being written and read", () => {
-    fc.assert(
+  it("survive being written and read", async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const token = { caSha256, ...newTokenCredential(seededRandom(seed)) };
         expect(parseJoinToken(` ${formatJoinToken(token)}\n`)).toEqual(token);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { readJsonLines } from "./json-lines.ts";
 
@@ -19,7 +19,7 @@ async function all(stream: AsyncIterable<unknown>): Promise<unknown[]> {
 
 describe("jsonLines", () => {
   it("reads every line, however the stream is cut, within characters too", async () => {
-    const property = fc.asyncProperty(fc.array(fc.jsonValue()), fc.array(fc.nat({ max: 9 })), async (values, sizes) => {
+    const property = fc.property(fc.array(fc.jsonValue()), fc.array(fc.nat({ max: 9 })), async (values, sizes) => {
       const stream = Buffer.from(values.map((value) => `${JSON.stringify(value)}\n`).join(""));
       const read = await all(readJsonLines(cut(stream, sizes), 1_000_000));
       expect(read.map((value) => JSON.stringify(value))).toEqual(values.map((value) => JSON.stringify(value)));

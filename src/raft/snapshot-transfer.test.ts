@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { runCommand } from "../../test/support/raft/run-command.ts";
 import { ScenarioCluster } from "../../test/support/raft/scenario-cluster.ts";
@@ -36,8 +36,8 @@ const trouble = fc.constantFrom(
 );
 
 /** A cluster checks by itself that what it installs is what was sent. */
-it("a snapshot arrives as it was made, whatever happens to its parts", () => {
-  fc.assert(
+it("a snapshot arrives as it was made, whatever happens to its parts", async () => {
+  await fc.assert(
     fc.property(fc.array(trouble, { maxLength: 40 }), (troubles) => {
       const cluster = new ScenarioCluster();
       for (const line of [...story, ...troubles, "release", "pass a ticks=60"]) runCommand(cluster, line);

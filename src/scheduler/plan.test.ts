@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "../../test/support/client/objects.ts";
 import type { Node } from "../api/kinds/node.ts";
@@ -203,9 +203,9 @@ describe("planPlacement", () => {
     expect(decided).toBe(expected);
   });
 
-  it("never promises more of a board than it has, however pods come", () => {
+  it("never promises more of a board than it has, however pods come", async () => {
     const demand = fc.record({ cpu: fc.integer({ min: 0, max: 3000 }), memory: fc.integer({ min: 0, max: 700 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(demand, { maxLength: 25 }), (demands) => {
         const on: Record<string, Pod[]> = { b1: [], b2: [], b3: [] };
         demands.forEach(({ cpu, memory }, index) => {

@@ -1,5 +1,5 @@
 /** The scheduler's decisions for any small fleet, compared with a reference that asks every pod about every other. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { makeNode, makePod } from "../../test/support/client/objects.ts";
 import {
@@ -72,10 +72,10 @@ function realPod(name: string, simple: SimplePod) {
   });
 }
 
-it("binds a pod to a board that the reference allows, and to none only where it allows none", () => {
+it("binds a pod to a board that the reference allows, and to none only where it allows none", async () => {
   let bound = 0;
   let refused = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(pod, fleet, (simple, boards) => {
       const candidates = boards.map(({ labels, cpu, isWet, isCordoned, pods }, index) => ({
         node: makeNode(`b${index}`, {

@@ -27,7 +27,7 @@ export async function writeGeneration(backend: StateBackend, generation: number,
 /** Deletes all other generations. Writes nothing if there are none. */
 export async function removeOtherGenerations(backend: StateBackend, generation: number): Promise<void> {
   for (const range of foreignRanges(generation)) {
-    for (let found = -1; found !== 0; ) {
+    for (let found = -1; found !== 0;) {
       const operations: BackendOperation[] = [];
       for await (const { key } of backend.scan({ ...range, limit: writeOperationsMax })) {
         operations.push({ type: "delete", key });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "vitest";
 import { MemoryDisk, MemoryStateBackend } from "../../test/support/store/memory-state-backend.ts";
 import { modelProperty } from "../../test/support/store/state-machine-model.ts";
@@ -11,7 +11,7 @@ describe("StateMachine over memory", () => {
         let backend = new MemoryStateBackend(disk);
         return {
           async open() {
-            backend = new MemoryStateBackend(disk, () => new Promise(setImmediate));
+            backend = new MemoryStateBackend(disk, () => new Promise((resolve) => setImmediate(resolve)));
             return backend;
           },
           async crash(kept) {

@@ -1,7 +1,7 @@
 /**
  * The guarantees of watches, as properties of the real state machine: every event once and in order, or a clear end.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DrivenMachine } from "../../test/support/store/driven-machine.ts";
 import { NaiveStore } from "../../test/support/store/naive-store.ts";
@@ -222,7 +222,7 @@ function mutation(key: string, { isDelete }: { readonly isDelete: boolean }): Mu
 async function play(weights: Parameters<typeof history>[0]): Promise<ReadonlyMap<Ending, number>> {
   const endings = new Map<Ending, number>();
   await fc.assert(
-    fc.asyncProperty(history(weights), async (steps) => {
+    fc.property(history(weights), async (steps) => {
       for (const [ending, count] of (await Run.play(steps)).endings) {
         endings.set(ending, (endings.get(ending) ?? 0) + count);
       }

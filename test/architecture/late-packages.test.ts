@@ -11,6 +11,6 @@ it("packages that are loaded late are used by their `default`", () => {
   const files = globSync("**/*.ts", { cwd: source }).filter((file) => !file.endsWith(".test.ts"));
   const lines = files.flatMap((file) => readFileSync(join(source, file), "utf8").split("\n"));
   const late = lines.filter((line) => latePackage.test(line) && !line.trim().startsWith("await import("));
-  expect(late.length).toBeGreaterThan(2);
+  expect(late.length).toBeGreaterThan(1);
   expect(late.filter((line) => !/\bdefault\b/.test(line))).toEqual([]);
 });

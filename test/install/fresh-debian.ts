@@ -91,7 +91,7 @@ export function typeAt({ run }: DebianRoot, line: string): Promise<string> {
 
 /** Writes the archive of a laptop that has only Node.js, git and ssh. Debian 12's Node.js is the oldest that Bramble accepts. */
 export async function makeLaptopArchive(path: string): Promise<void> {
-  const installed = ["nodejs", "git", "openssh-client", "ca-certificates"];
+  const installed = ["nodejs", "libatomic1", "git", "openssh-client", "ca-certificates"];
 
   await makeDebianArchive(path, ["systemd", "systemd-sysv", "dbus", "tzdata", ...installed]);
 }

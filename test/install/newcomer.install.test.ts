@@ -11,7 +11,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import packageJson from "../../package.json" with { type: "json" };
 import { architectures, runnerOf } from "../../scripts/releasing/architectures.ts";
 import { runTool } from "../../scripts/releasing/run-tool.ts";
@@ -209,6 +209,16 @@ describe("the other ways to the command", { timeout: 1_800_000 }, () => {
     await typeOnline(`npm install --global ${packedFile}`);
     await typeOnline(`sh -c "$(bramble version 2>&1 | grep '^    npm install')"`);
     await expectToMakeFleet();
+  });
+
+  it("a laptop without libatomic is told so, before npm starts the pinned Node", async () => {
+    profile = olderTools;
+    await laptop.run("sh", "-c", "mkdir /opt/aside && mv /usr/lib/*/libatomic.so.1* /opt/aside");
+    onTestFinished(async () => {
+      await laptop.run("sh", "-c", "mv /opt/aside/* /usr/lib/*-linux-gnu/");
+    });
+    for (const line of [`npm install --global ${packedFile}`, `${freshClone} && npm run demo`])
+      expect(await typeOnline(`${line} 2>&1 || true`)).toContain("    sudo apt-get install libatomic1");
   });
 
   it("with npm 10, the command from a packed file makes a fleet", async () => {

@@ -25,8 +25,8 @@ it.each([
   expect(packages.filter((name) => lacks.includes(name))).toEqual([]);
 });
 
-it("the checks need only npm, and the unit tests no engine", () => {
-  expect(packagesOf("check")).toEqual(["npm"]);
+it("the checks need only npm and Node's library, and the unit tests no engine", () => {
+  expect(packagesOf("check")).toEqual(["npm", "libatomic1"]);
   expect(packagesOf("unit").filter((name) => ofBoards.includes(name))).toEqual([]);
 });
 

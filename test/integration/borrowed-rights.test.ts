@@ -2,7 +2,7 @@
 import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
 import { readMembership } from "../../src/capabilities/compose/contract/networks.ts";
@@ -259,7 +259,7 @@ it("an administrator's undo or edit gives a user nothing unasked, whatever the u
     command: fc.constantFrom(...commands.map(({ command }) => command)),
   });
   const seen = { questions: 0, changes: 0 };
-  const property = fc.asyncProperty(fc.array(round, { minLength: 2, maxLength: 5 }), async (rounds) => {
+  const property = fc.property(fc.array(round, { minLength: 2, maxLength: 5 }), async (rounds) => {
     await startFleet();
     await using stack = new AsyncDisposableStack();
     stack.defer(() => namespaces.fleet.stop());

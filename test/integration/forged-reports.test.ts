@@ -1,5 +1,5 @@
 /** A namespace's user writes what only the fleet should, through the real API server, controllers and history. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
 import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
@@ -63,7 +63,7 @@ it.each([
   ["all names on each kind", allNames, 2],
   ["any names on any kind", anyWrites, 4],
 ])("%s: no entry is forged, and none is pushed out", { timeout: 180_000 }, async (_, drawn, numRuns) => {
-  const property = fc.asyncProperty(drawn, async (writes) => {
+  const property = fc.property(drawn, async (writes) => {
     await using recorded = await startRecordedNamespaces();
     const { fleet, shop, team, pass, readEntries } = recorded;
     for (const owner of [shop, shop.in("team")]) await owner.create("ConfigMap", "of-admin");

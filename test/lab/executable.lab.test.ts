@@ -55,6 +55,11 @@ describe("the single executable", () => {
     );
   });
 
+  it("needs no library that release 0.8.0 did not, because an upgrade installs none", async () => {
+    const needed = (await runCommand(["ldd", executable])).match(/(?<=^\t)lib[\w+]+/gm);
+    expect(needed?.toSorted()).toEqual(["libc", "libdl", "libgcc_s", "libm", "libpthread", "libstdc++"]);
+  });
+
   checkEnvFileOptions(() => [executable]);
   checkConfigFileOptions(() => [executable]);
 

@@ -63,7 +63,7 @@ describe("a watch", () => {
     let written = 0;
     let writing = true;
     const writer = (async () => {
-      for (let turn = 0; writing; ) {
+      for (let turn = 0; writing;) {
         const voter = boards[turn % boards.length];
         if (voter === undefined) return;
         const metadata = { name: `n-${written}` };

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Call, checkLinearizable, type SequentialModel } from "./check-linearizable.ts";
 import { type RegisterOp, type RegisterState, versionedRegister } from "./versioned-register.ts";
@@ -128,9 +128,9 @@ function hasOrder<State, Op>(model: SequentialModel<State, Op>, state: State, le
 }
 
 describe("on any small history", () => {
-  it("the checker says what trying every order says", () => {
+  it("the checker says what trying every order says", async () => {
     const counts = { linearizable: 0, violated: 0, undecided: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(anyCalls, (calls) => {
         const { kind } = checkLinearizable(model, calls);
         counts[kind] += 1;

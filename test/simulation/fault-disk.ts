@@ -128,7 +128,7 @@ export class FaultDisk implements Disk {
       if (written > 0) file.set(bytes.subarray(0, written), at);
       return;
     }
-    for (let from = at; from < at + bytes.byteLength; ) {
+    for (let from = at; from < at + bytes.byteLength;) {
       const to = Math.min(at + bytes.byteLength, (Math.floor(from / sectorBytes) + 1) * sectorBytes);
       if (way === 2 || this.#random.below(2) === 0) file.set(bytes.subarray(from - at, to - at), from);
       from = to;

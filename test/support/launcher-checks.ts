@@ -63,10 +63,14 @@ export function checkEnvFileOptions(launcher: Launcher): void {
   });
 }
 
-/** Node looks for these options even behind `--`. */
+/** Node 24 looked for these options even behind `--`. */
 export function checkConfigFileOptions(launcher: Launcher): void {
-  it.each(["--experimental-default-config-file", "--experimental-config-file", "--experimental-config-file=no.json"])(
-    "passes on a container's %s",
-    (word) => expectWordsToArrive(launcher, ["node", word, "", "a --experimental-b", "--experimental-strip-types"]),
+  it.each([
+    "--experimental-default-config-file",
+    "--experimental-config-file",
+    "--experimental-config-file=no.json",
+    "--config-file=node.config.json",
+  ])("passes on a container's %s", (word) =>
+    expectWordsToArrive(launcher, ["node", word, "", "a --experimental-b", "--experimental-strip-types"]),
   );
 }

@@ -1,5 +1,5 @@
 /** Draws the writes of a user with `admin` in one namespace: any of Bramble's labels and annotations, on any kind. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { declaredNames } from "../../scripts/annotations-document.ts";
 import type { Loose, LooseReply } from "./apiserver/test-api.ts";
 import type { Tenant } from "./two-namespaces.ts";

@@ -73,7 +73,7 @@ function listing(files: ReadonlyMap<string, Buffer>, prefix: string): string {
 /** Without TLS, each part of an upload has a line with its length and its signature. */
 function withoutChunks(body: Buffer): Buffer {
   const parts: Buffer[] = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const start = body.indexOf("\r\n", at) + 2;
     const length = Number.parseInt(body.toString("latin1", at, start), 16);
     if (length === 0) break;

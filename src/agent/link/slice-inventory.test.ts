@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { type SliceObject, sliceInventory, sliceKey } from "../../protocol/board-link.ts";
 import { SliceInventory } from "./slice-inventory.ts";
 
-it("has the digest of the slice after any changes", () => {
+it("has the digest of the slice after any changes", async () => {
   const object = fc
     .record({
       kind: fc.constantFrom("Node", "Pod"),
@@ -13,7 +13,7 @@ it("has the digest of the slice after any changes", () => {
     })
     .map(({ kind, ...metadata }): SliceObject => ({ apiVersion: "v1", kind, metadata }));
   const change = fc.record({ object, isGone: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change), (changes) => {
       const held = new Map<string, SliceObject>();
       const inventory = new SliceInventory([]);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import {
   describeOtherAddress,
@@ -87,9 +87,9 @@ it("the first board refuses its copy, which may later take its place", () => {
   expect(new Boot("a").sync(node).sync(node).isRefused).toBe(false);
 });
 
-it("of boards that start in any order, exactly one remains", () => {
+it("of boards that start in any order, exactly one remains", async () => {
   const step = fc.tuple(fc.nat(2), fc.constantFrom("read" as const, "write" as const));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const node = new SharedNode();
       const boots = ["a", "b", "c"].map((id) => new Boot(id));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { podObject } from "../../../test/support/agent/test-board.ts";
 import { type Pod, podSchema } from "../../api/kinds/pod.ts";
@@ -270,8 +270,8 @@ describe("planPod", () => {
     expect(plan(aPod(), observe([sandbox], []), { mayBeReplaced: true }).type).toBe("startContainer");
   });
 
-  it("settles within bounded rounds from anything an engine can hold, and never touches what is well", () => {
-    fc.assert(
+  it("settles within bounded rounds from anything an engine can hold, and never touches what is well", async () => {
+    await fc.assert(
       fc.property(anyObserved, anyPod, (start, pod) => {
         let observed = start;
         let memory: PodMemory = { ...settledMemory, filesReady: false, attachedSandbox: undefined };

@@ -24,7 +24,7 @@ beforeEach(async () => {
   server.on("stream", async (stream, headers) => {
     const chunks: Buffer[] = [];
     for await (const chunk of stream) chunks.push(chunk);
-    answer(stream, `${headers[":path"]}`, Buffer.concat(chunks));
+    answer(stream as ServerHttp2Stream, `${headers[":path"]}`, Buffer.concat(chunks));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
 });

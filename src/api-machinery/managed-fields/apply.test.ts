@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { define, mapOf, mergeList, mergeSet } from "../../api/meta/schema.ts";
@@ -114,8 +114,8 @@ describe("an apply", () => {
     ).toBe(expected);
   });
 
-  it("leads to what is applied, and the second time to nothing new", () => {
-    fc.assert(
+  it("leads to what is applied, and the second time to nothing new", async () => {
+    await fc.assert(
       fc.property(configuration, configuration, (before, applied) => {
         const once = apply(apply(nothing, "me", before), "me", applied);
         expect(once.conflicts).toEqual([]);
@@ -127,8 +127,8 @@ describe("an apply", () => {
     );
   });
 
-  it("leaves nothing behind of what its applier alone has had", () => {
-    fc.assert(
+  it("leaves nothing behind of what its applier alone has had", async () => {
+    await fc.assert(
       fc.property(configuration, configuration, (first, second) => {
         const { object } = apply(apply(nothing, "me", first), "me", second);
         const left = pathTexts(object).filter((path) => !pathTexts(second).includes(path));
@@ -138,8 +138,8 @@ describe("an apply", () => {
     );
   });
 
-  it("removes a field exactly where nobody else owns it", () => {
-    fc.assert(
+  it("removes a field exactly where nobody else owns it", async () => {
+    await fc.assert(
       fc.property(configuration, configuration, (mine, yours) => {
         const both = apply(apply(nothing, "you", yours), "me", mine);
         fc.pre(both.conflicts.length === 0);
@@ -154,8 +154,8 @@ describe("an apply", () => {
     );
   });
 
-  it("conflicts with an update of what it owns, and owns it alone by force", () => {
-    fc.assert(
+  it("conflicts with an update of what it owns, and owns it alone by force", async () => {
+    await fc.assert(
       fc.property(configuration, configuration, (mine, theirs) => {
         const updated = update(apply(nothing, "me", mine), "them", theirs);
         const again = apply(updated, "me", mine);
@@ -174,8 +174,8 @@ describe("an apply", () => {
 });
 
 describe("an update", () => {
-  it("gives every field of the object to somebody", () => {
-    fc.assert(
+  it("gives every field of the object to somebody", async () => {
+    await fc.assert(
       fc.property(configuration, configuration, (first, second) => {
         const { managers, object } = update(update(nothing, "one", first), "two", second);
         const owned = new Set(managers.flatMap(({ fields }) => [...pathsOf(fields)].map(pathText)));
@@ -184,8 +184,8 @@ describe("an update", () => {
     );
   });
 
-  it("that changes nothing changes no manager", () => {
-    fc.assert(
+  it("that changes nothing changes no manager", async () => {
+    await fc.assert(
       fc.property(configuration, (object) => {
         const state = update(nothing, "one", object);
         expect(update(state, "two", structuredClone(object)).managers).toBe(state.managers);

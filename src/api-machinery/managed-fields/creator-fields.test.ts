@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { customResourceDefinitionResource } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
 import { configMapResource } from "../../api/kinds/config-map.ts";
@@ -73,7 +73,7 @@ describe("the fields of a new object, as text", () => {
       expect(leaves(encodeCreatorFields(object, type, hasStatus))).toBe(leaves(expected(object, type, hasStatus)));
   });
 
-  it("are all that any object has", () => {
+  it("are all that any object has", async () => {
     // The server's own metadata has passed its schema: a name is never an object.
     const otherKey = fc.string().filter((key) => !serverMetadata.has(key));
     const parts = fc.record({
@@ -81,7 +81,7 @@ describe("the fields of a new object, as text", () => {
       spec: fc.jsonValue(),
       data: fc.jsonValue(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(parts, fc.boolean(), (object, hasStatus) => {
         const whole = { ...bare, ...object };
         for (const type of [{ type: "unknown" }, fieldTypeOf(podResource.schema)] as const)

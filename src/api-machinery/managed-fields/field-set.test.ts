@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { measureProcessorMs } from "../../../test/support/lib/processor-time.ts";
 import { canonicalJson } from "../../lib/canonical-json.ts";
@@ -42,8 +42,8 @@ const textsOf = (set: FieldSet) => [...pathsOf(set)].map((path) => JSON.stringif
 const shownOf = (set: FieldSet) => JSON.parse(fieldsV1Json(fieldSetText(set)));
 
 describe("a field set", () => {
-  it("survives FieldsV1 and its stored text", () => {
-    fc.assert(
+  it("survives FieldsV1 and its stored text", async () => {
+    await fc.assert(
       fc.property(fieldSet, (set) => {
         const read = fromFieldsV1(shownOf(set));
         expect(read !== undefined && sameFieldSet(read, set)).toBe(true);
@@ -52,8 +52,8 @@ describe("a field set", () => {
     );
   });
 
-  it("is joined, subtracted and intersected path by path", () => {
-    fc.assert(
+  it("is joined, subtracted and intersected path by path", async () => {
+    await fc.assert(
       fc.property(fieldSet, fieldSet, (one, other) => {
         const here = new Set(textsOf(one));
         const there = new Set(textsOf(other));
@@ -64,8 +64,8 @@ describe("a field set", () => {
     );
   });
 
-  it("is copied by a subtraction only if it loses a path", () => {
-    fc.assert(
+  it("is copied by a subtraction only if it loses a path", async () => {
+    await fc.assert(
       fc.property(fieldSet, fieldSet, (one, other) => {
         expect(difference(one, other) === one).toBe(intersection(one, other).size === 0);
       }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { applyMergePatch } from "./merge-patch.ts";
 
@@ -31,8 +31,8 @@ describe("applyMergePatch", () => {
     expect(Object.hasOwn(Object.prototype, "polluted")).toBe(false);
   });
 
-  it("is idempotent, changes neither argument, and an empty patch changes nothing", () => {
-    fc.assert(
+  it("is idempotent, changes neither argument, and an empty patch changes nothing", async () => {
+    await fc.assert(
       fc.property(object, object, (target, patch) => {
         const before = JSON.stringify([target, patch]);
         const once = applyMergePatch(target, patch);
@@ -43,8 +43,8 @@ describe("applyMergePatch", () => {
     );
   });
 
-  it("makes a patch without nulls of an empty target", () => {
-    fc.assert(
+  it("makes a patch without nulls of an empty target", async () => {
+    await fc.assert(
       fc.property(object, (patch) => {
         fc.pre(!hasNull(patch));
         expect(applyMergePatch({}, patch)).toEqual(patch);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { measureProcessorMs } from "../../../test/support/lib/processor-time.ts";
 import { daemonSetSchema } from "../../api/kinds/apps/daemon-set.ts";
@@ -148,9 +148,9 @@ describe("applyStrategicMergePatch", () => {
     expect(applyStrategicMergePatch(node, patch, nodeSchema)).toEqual(patch);
   });
 
-  it("is a merge patch where there are no lists and no directives", () => {
+  it("is a merge patch where there are no lists and no directives", async () => {
     const maps = fc.dictionary(fc.string({ maxLength: 3 }), fc.option(fc.string({ maxLength: 2 })), { maxKeys: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(maps, maps, (target, data) => {
         fc.pre(!Object.keys(data).some((key) => key.startsWith("$")));
         const object = { data: target };

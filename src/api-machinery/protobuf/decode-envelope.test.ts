@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { bodyKinds, findBodySchema } from "../../api/body-kinds.ts";
@@ -113,9 +113,9 @@ describe("hostile bodies in Protocol Buffers", () => {
     for (let length = 0; length < body.length; length += 1) readOrRefused(body.subarray(0, length));
   });
 
-  it("of any bytes at all are read or refused", () => {
+  it("of any bytes at all are read or refused", async () => {
     const kinds = fc.constantFrom("Pod", "ConfigMap", "Service", "ResourceQuota");
-    fc.assert(
+    await fc.assert(
       fc.property(kinds, fc.uint8Array({ maxLength: 200 }), (kind, bytes) =>
         readOrRefused(envelope("v1", kind, [...bytes])),
       ),

@@ -34,7 +34,7 @@ export function createLineFinder(text: string): (offset: number) => number {
   const ends = Array.from(text.matchAll(/\r\n?|\n/g), ({ index }) => index);
   return (offset) => {
     let low = 0;
-    for (let high = ends.length; low < high; ) {
+    for (let high = ends.length; low < high;) {
       const middle = (low + high) >> 1;
       if ((ends[middle] ?? 0) < offset) low = middle + 1;
       else high = middle;

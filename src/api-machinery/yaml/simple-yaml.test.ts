@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { readSimpleYaml } from "./simple-yaml.ts";
 import { parseYaml } from "./yaml-document.ts";
@@ -31,7 +31,7 @@ it.each(["", "a: b # c", "a: b c", "a: 'b'", "a: b:", "a: b\na: c", "a: b\n c: d
   (text) => expect(readSimpleYaml(text)).toBeUndefined(),
 );
 
-it("never differs from the real parser", () => {
+it("never differs from the real parser", async () => {
   const line = fc.tuple(
     fc.constantFrom("", "", " ", "  ", "  ", "   ", "    "),
     fc.constantFrom("", "", "- "),
@@ -41,7 +41,7 @@ it("never differs from the real parser", () => {
   const texts = fc
     .array(line, { maxLength: 5 })
     .map((lines) => ["z:", ...lines.map((each) => each.join(""))].join("\n"));
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       const simple = readSimpleYaml(text);
       fc.pre(simple !== undefined);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { parseStructuralSchema, structuralIssues } from "./structural-schema.ts";
 
@@ -22,8 +22,8 @@ const { node } = fc.letrec((tie) => ({
   ),
 }));
 
-it("refuses a schema exactly if it can say why", () => {
-  fc.assert(
+it("refuses a schema exactly if it can say why", async () => {
+  await fc.assert(
     fc.property(node, (value) => {
       expect(parseStructuralSchema(value) === undefined).toBe(structuralIssues(value).length > 0);
     }),

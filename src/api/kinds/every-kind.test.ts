@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { objectOf } from "../../../test/support/api/arbitrary-object.ts";
 import { created } from "../../../test/support/api/kind-under-test.ts";
@@ -41,8 +41,8 @@ describe.each(resources.map((resource) => [apiVersionOfResource(resource), resou
       expect(row.some((cell) => cell === undefined || /undefined|NaN/.test(String(cell)))).toBe(false);
     });
 
-    it("judges, shows and selects any object, and allows it to stay as it is", () => {
-      fc.assert(
+    it("judges, shows and selects any object, and allows it to stay as it is", async () => {
+      await fc.assert(
         fc.property(objectOf(resource.schema), (object) => {
           for (const { field, message } of resource.validate(object)) {
             expect(message).not.toMatch(/undefined|NaN/);
@@ -59,8 +59,8 @@ describe.each(resources.map((resource) => [apiVersionOfResource(resource), resou
       );
     });
 
-    it("defaults any object to one that it defaults to itself", () => {
-      fc.assert(
+    it("defaults any object to one that it defaults to itself", async () => {
+      await fc.assert(
         fc.property(objectOf(resource.schema), (object) => {
           const once = parseOrRefuse(resource, JSON.parse(JSON.stringify(object)));
           expect(parseOrRefuse(resource, JSON.parse(JSON.stringify(once)))).toEqual(once);

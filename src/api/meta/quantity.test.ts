@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   addQuantities,
@@ -59,9 +59,9 @@ describe("quantities", () => {
     expect(a && b && formatQuantity(addQuantities(a, b))).toBe("1025Mi");
   });
 
-  it("keeps its amount through its canonical text, which is its own canonical text", () => {
+  it("keeps its amount through its canonical text, which is its own canonical text", async () => {
     const suffix = fc.constantFrom("", "n", "u", "m", "k", "M", "Ki", "Mi", "Gi", "e2", "E-3");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer(), suffix, (number, suffixText) => {
         const parsed = parseQuantity(`${number}${suffixText}`);
         const text = parsed && formatQuantity(parsed);

@@ -8,8 +8,7 @@ export interface FieldTerm {
 }
 
 export type ParsedFieldSelector =
-  | { readonly ok: true; readonly terms: readonly FieldTerm[] }
-  | { readonly ok: false; readonly message: string };
+  { readonly ok: true; readonly terms: readonly FieldTerm[] } | { readonly ok: false; readonly message: string };
 
 /** Parses a selector on the `known` fields, in linear time. A backslash escapes `,`, `=` and another backslash. */
 export function parseFieldSelector(text: string, known: readonly string[]): ParsedFieldSelector {

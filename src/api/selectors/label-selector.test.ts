@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { labelSelectorText, matchesLabelSelector, matchesRequirements } from "./label-selector.ts";
 import { parseLabelSelector } from "./parse-label-selector.ts";
@@ -58,7 +58,7 @@ describe("parseLabelSelector", () => {
     expect(parseLabelSelector(text)).toMatchObject({ ok: false, message: expect.stringContaining("unable to parse") });
   });
 
-  it("reads what it writes", () => {
+  it("reads what it writes", async () => {
     const key = fc.constantFrom("a", "b", "x.io/c");
     const values = fc.uniqueArray(fc.constantFrom("1", "2", "z"), { minLength: 1 });
     const requirement = fc.oneof(
@@ -69,7 +69,7 @@ describe("parseLabelSelector", () => {
         values: fc.constant<string[]>([]),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(requirement, { minLength: 1 }), (list) => {
         const read = requirements(labelSelectorText({ matchExpressions: list }));
         const byKey = list.toSorted((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));

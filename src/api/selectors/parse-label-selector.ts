@@ -15,9 +15,7 @@ class SelectorSyntaxError extends Error {
 
 type Punctuation = "," | "(" | ")" | "!" | "=" | "==" | "!=" | ">" | "<";
 type Token =
-  | { readonly type: "word"; readonly text: string }
-  | { readonly type: Punctuation }
-  | { readonly type: "end" };
+  { readonly type: "word"; readonly text: string } | { readonly type: Punctuation } | { readonly type: "end" };
 
 const special = new Set([",", "(", ")", "!", "=", ">", "<"]);
 const space = new Set([" ", "\t", "\n", "\r"]);

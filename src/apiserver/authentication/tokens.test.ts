@@ -1,4 +1,4 @@
-import { createPublicKey, type JsonWebKey, verify } from "node:crypto";
+import { createPublicKey, verify, type webcrypto } from "node:crypto";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
 import type { Loose } from "../../../test/support/apiserver/test-api.ts";
 import { TestHttps } from "../../../test/support/apiserver/test-https.ts";
@@ -109,7 +109,7 @@ describe("a token of a ServiceAccount", () => {
 
   it("can be checked by anybody with the published key", async () => {
     const { json } = await server.ask("/openid/v1/jwks");
-    const [jwk] = json.keys as JsonWebKey[];
+    const [jwk] = json.keys as webcrypto.JsonWebKey[];
     const [head, body, signature = ""] = (await tokenFor()).split(".");
     const key = createPublicKey({ key: jwk ?? {}, format: "jwk" });
     const signed = Buffer.from(`${head}.${body}`);

@@ -67,7 +67,7 @@ export class ServedKinds {
     const prefix = collectionPrefix(customResourceDefinitionResource, undefined);
     const custom: AnyResource[] = [];
     const keys = new Set<StoreKey>();
-    for (let after: StoreKey | undefined = prefix; after !== undefined; ) {
+    for (let after: StoreKey | undefined = prefix; after !== undefined;) {
       const page: Awaited<ReturnType<typeof reader.range>> = await reader.range({ prefix, after, limit: pageItems });
       for (const item of page.items) {
         keys.add(item.key);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parseJsonBody, parseJsonText } from "./json-text.ts";
 import { parseYamlText } from "./yaml-text.ts";
@@ -97,8 +97,8 @@ describe("duplicateFields", () => {
     ["[]", []],
   ])("%s", (text, expected) => expect(paths(text)).toEqual(expected));
 
-  it("are none in whatever JSON.stringify writes", () => {
-    fc.assert(
+  it("are none in whatever JSON.stringify writes", async () => {
+    await fc.assert(
       fc.property(fc.json(), (text) => {
         expect(paths(text)).toEqual([]);
       }),

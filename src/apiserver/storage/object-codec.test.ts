@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { podResource } from "../../api/kinds/pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
@@ -41,14 +41,14 @@ describe("an object's text", () => {
     expect(JSON.stringify(managedFields)).toEqual(JSON.stringify(object.metadata.managedFields));
   });
 
-  it("says what any object does", () => {
+  it("says what any object does", async () => {
     const objects = fc.record({
       labels: words,
       annotations: words,
       data: fc.jsonValue(),
       names: fc.array(fc.string()),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(objects, ({ labels, annotations, data, names }) => {
         const managedFields = [entryOfFields(head, fields(...names))];
         const value = encodeObject(objectOf({ labels, annotations, managedFields }, { data }));

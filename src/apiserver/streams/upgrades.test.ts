@@ -195,7 +195,7 @@ describe("a SPDY session", () => {
         client.open(4 * request + 1, { streamtype: "error", port: "1", requestid: String(request) });
         client.open(4 * request + 3, { streamtype: "data", port: "1", requestid: String(request) });
       }
-      for (let finished = 0; finished < 2 * batch; ) {
+      for (let finished = 0; finished < 2 * batch;) {
         const frame = await client.next();
         expect(frame?.type).toMatch(/^(synReply|data)$/u);
         if (frame?.type === "data" && frame.isFinal) finished += 1;
@@ -257,7 +257,7 @@ describe("a SPDY session", () => {
     for (const [index, streamtype] of ["error", "stdout", "stderr"].entries())
       client.open(2 * index + 1, { streamtype });
     const said = ["", "", ""];
-    for (let finished = 0; finished < 3; ) {
+    for (let finished = 0; finished < 3;) {
       const frame = await client.next();
       if (frame?.type !== "data") continue;
       said[(frame.streamId - 1) / 2] += Buffer.from(frame.bytes).toString();

@@ -230,7 +230,7 @@ async function* readPages<Item>(reading: Reading<Item>, start: ListStart): Async
   const { isEverything } = selection;
   let { revision, after } = start;
   let pageItems = firstPageItems;
-  for (let left = limit; ; ) {
+  for (let left = limit; ;) {
     const request = {
       prefix,
       limit: isEverything ? Math.min(pageItems, left) : pageItems,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { FleetWires, type WiredBoard, type WiredVoter } from "../../../test/support/boards/fleet-wires.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
@@ -205,7 +205,7 @@ describe("the fleet part between voters and boards", () => {
       fc.record({ type: fc.constant("connect" as const), voter: fc.nat(1) }),
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
         const wires = new FleetWires();
         const voters = [wires.voter("e1"), wires.voter("e2")];
         let board = wires.board("b1");

@@ -1,5 +1,5 @@
 /** Endpoints travel one by one, and an entry goes only to the boards that can use it. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { FleetWires, viewWith } from "../../../test/support/boards/fleet-wires.ts";
 import { endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
@@ -210,7 +210,7 @@ describe("any run of changes", () => {
   }
 
   it("reaches a connected board without any comparison", async () => {
-    const property = fc.asyncProperty(fc.array(change, { maxLength: 30, size: "max" }), async (steps) => {
+    const property = fc.property(fc.array(change, { maxLength: 30, size: "max" }), async (steps) => {
       expect(new Set(await playAndCompare(steps))).toEqual(new Set(["change"]));
     });
     await fc.assert(property, { numRuns: 200 });
@@ -219,7 +219,7 @@ describe("any run of changes", () => {
   it("ends with the board's view on both sides, whatever is lost", async () => {
     const steps = fc.array(fc.oneof(change, change, accident), { maxLength: 30, size: "max" });
     await fc.assert(
-      fc.asyncProperty(steps, async (played) => void (await playAndCompare(played))),
+      fc.property(steps, async (played) => void (await playAndCompare(played))),
       { numRuns: 200 },
     );
   });

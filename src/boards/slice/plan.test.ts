@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   makeClaim,
@@ -202,7 +202,7 @@ describe("planSlice", () => {
 });
 
 describe("planChange", () => {
-  it("turns any slice into any other, and finds nothing more to do", () => {
+  it("turns any slice into any other, and finds nothing more to do", async () => {
     const version = fc.constantFrom("1", "2", "3");
     const podNames = fc.constantFrom("a", "b", "c", "d", "e");
     const nodeNames = fc.constantFrom("b1", "b10", "b2", "b-1", "c");
@@ -221,7 +221,7 @@ describe("planChange", () => {
       );
     const versions = (objects: Iterable<SliceObject>) =>
       new Map(Array.from(objects, (object) => [sliceKey(object), object.metadata.resourceVersion]));
-    fc.assert(
+    await fc.assert(
       fc.property(slice, slice, (first, second) => {
         const from = sliceOf(first);
         const to = sliceOf(second);

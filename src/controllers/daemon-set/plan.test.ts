@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { makeDaemonSet, makeNode, makePod, readyConditions } from "../../../test/support/client/objects.ts";
 import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
@@ -384,8 +384,8 @@ describe("a rollout", () => {
     maxUnavailable: fc.integer({ min: 0, max: 3 }),
   });
 
-  it("reaches an empty plan in bounded rounds and never takes down more working pods than allowed", () => {
-    fc.assert(
+  it("reaches an empty plan in bounded rounds and never takes down more working pods than allowed", async () => {
+    await fc.assert(
       fc.property(start, ({ boards: count, away: awayBits, pods: seeds, maxUnavailable }) => {
         const set = makeDaemonSet("hello", {
           spec: {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { makeDeployment } from "../../../test/support/client/objects.ts";
 import { imageOf, ModelRollout } from "../../../test/support/controllers/deployment/model-rollout.ts";
@@ -262,8 +262,8 @@ describe("any rollout", () => {
     turns: fc.array(fc.tuple(fc.constantFrom("plan", "obey", "warm up"), fc.nat({ max: 5 })), { maxLength: 60 }),
   });
 
-  it("keeps enough pods available, makes not too many, and comes to an end", () => {
-    fc.assert(
+  it("keeps enough pods available, makes not too many, and comes to an end", async () => {
+    await fc.assert(
       fc.property(start, ({ replicas, maxSurge, maxUnavailable, isBroken, turns }) => {
         fc.pre(!["0", "0%"].includes(`${maxSurge}`) || !["0", "0%"].includes(`${maxUnavailable}`));
         const model = rolledOut({ replicas, ...rolling(maxSurge, maxUnavailable) });

@@ -13,8 +13,7 @@ type Status = PodDisruptionBudget["status"];
 
 /** The number of replicas that the owners of the pods ask for in total, or why it is unknown. */
 export type Scale =
-  | { readonly type: "known"; readonly replicas: number }
-  | { readonly type: "unknown"; readonly why: string };
+  { readonly type: "known"; readonly replicas: number } | { readonly type: "unknown"; readonly why: string };
 
 export interface BudgetSnapshot {
   readonly budget: PodDisruptionBudget;

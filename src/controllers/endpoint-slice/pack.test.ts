@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
 import { packSlices, type SliceContent } from "./pack.ts";
@@ -47,10 +47,10 @@ describe("packSlices", () => {
     expect(show(write([group(8080, [2])], before))).toEqual(["s0:8080 2"]);
   });
 
-  it("holds every endpoint once, whatever was there, and leaves all as it is when asked again", () => {
+  it("holds every endpoint once, whatever was there, and leaves all as it is when asked again", async () => {
     const hosts = fc.uniqueArray(fc.integer({ min: 1, max: 30 }), { maxLength: 14 });
     const step = fc.tuple(hosts, hosts);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 6 }), (steps) => {
         let slices: readonly EndpointSlice[] = [];
         for (const [web, api] of steps) {

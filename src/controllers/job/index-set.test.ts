@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   countCommonIndexes,
@@ -29,9 +29,9 @@ describe("index sets", () => {
     expect(parseIndexSet("", 6)).toEqual([]);
   });
 
-  it("agree with sets of numbers", () => {
+  it("agree with sets of numbers", async () => {
     const numbers = fc.uniqueArray(fc.nat(30));
-    fc.assert(
+    await fc.assert(
       fc.property(numbers, numbers, fc.nat(12), (one, other, count) => {
         const a = indexSetOf(one);
         const b = indexSetOf(other);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ModelJob } from "../../../test/support/controllers/job/model-job.ts";
 import { disruptionCondition } from "../../api/kinds/pod-disruption.ts";
@@ -347,8 +347,8 @@ describe("any Job", () => {
     turns: fc.array(turn, { maxLength: 80, size: "max" }),
   });
 
-  it("counts each success once wherever its leader ends, and comes to rest", () => {
-    fc.assert(
+  it("counts each success once wherever its leader ends, and comes to rest", async () => {
+    await fc.assert(
       fc.property(start, ({ completions, parallelism, isIndexed, replacement, turns }) => {
         const model = new ModelJob({
           completions,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { makeNode } from "../../../test/support/client/objects.ts";
 import { type Prefix, parsePrefix } from "../../lib/ipv4.ts";
@@ -75,12 +75,12 @@ describe("planNodeIpam", () => {
     expect(over?.condition).toMatchObject({ status: "False", message: "the board's pods have 10.42.3.0/27" });
   });
 
-  it("gives no address twice, serves whoever fits, and has nothing left to do", () => {
+  it("gives no address twice, serves whoever fits, and has nothing left to do", async () => {
     const boards = fc.tuple(
       fc.uniqueArray(fc.integer({ min: 0, max: 255 }), { maxLength: 256 }),
       fc.integer({ min: 0, max: 100 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(boards, ([used, newcomers]) => {
         const old = used.map((index) => node(`old${index}`, index));
         const plan = planNodeIpam(fleet, [...old, ...fresh(newcomers)]);

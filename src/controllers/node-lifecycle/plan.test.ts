@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { makeNode, makePod, readyConditions } from "../../../test/support/client/objects.ts";
 import type { Node } from "../../api/kinds/node.ts";
@@ -154,9 +154,9 @@ describe("planNodeLifecycle", () => {
     expect(show(apply(apply({ node, pods: [] }, "lost").world, "present").world)).toBe("True spare:NoSchedule");
   });
 
-  it("writes transitions only: a second look never finds anything to do", () => {
+  it("writes transitions only: a second look never finds anything to do", async () => {
     const states = fc.array(fc.constantFrom<BoardState>("present", "missing", "lost"), { minLength: 1, maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom("True", "False", "-"), states, (from, sequence) => {
         let world = start(from);
         for (const state of sequence) {

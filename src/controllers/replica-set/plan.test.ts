@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { makePod, makeReplicaSet, readyConditions } from "../../../test/support/client/objects.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -56,13 +56,13 @@ describe("planReplicas", () => {
     expect(plan(3, failures(100, 1_000_000))).toEqual({ type: "create", count: 3 });
   });
 
-  it("has nothing left to do after one round, whatever pods there are", () => {
+  it("has nothing left to do after one round, whatever pods there are", async () => {
     const anyPod = fc.record({
       phase: fc.constantFrom("Pending", "Running", "Unknown", "Succeeded", "Failed"),
       isEnding: fc.boolean(),
       board: fc.constantFrom(undefined, "b1", "b2"),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyPod, { maxLength: 20 }), fc.nat(20), (traits, replicas) => {
         const pods = traits.map(({ phase, isEnding, board }, at) =>
           makePod(`p${at}`, { metadata: isEnding ? gone : {}, spec: { nodeName: board }, status: { phase } }),

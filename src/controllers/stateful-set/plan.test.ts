@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { makeClaim, makePod, makeStatefulSet, readyConditions } from "../../../test/support/client/objects.ts";
 import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
@@ -327,8 +327,8 @@ describe("a StatefulSet whose boards come and go", () => {
     ),
   });
 
-  it("reaches an empty plan in bounded rounds, and never has two pods of one name", () => {
-    fc.assert(
+  it("reaches an empty plan in bounded rounds, and never has two pods of one name", async () => {
+    await fc.assert(
       fc.property(state, (chosen) => {
         const { replicas, start, partition, maxUnavailable, podManagementPolicy } = chosen;
         const isOrdered = podManagementPolicy === "OrderedReady";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { makePod } from "../../../test/support/client/objects.ts";
 import type { Toleration } from "../../api/kinds/affinity.ts";
@@ -66,9 +66,9 @@ describe("planTaintEviction", () => {
     expect(outcome(how, afterSeconds)).toBe(expected);
   });
 
-  it("looks again exactly when the next pod has to go", () => {
+  it("looks again exactly when the next pod has to go", async () => {
     const seconds = fc.option(fc.integer({ min: 0, max: 100 }), { nil: undefined });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(seconds, { minLength: 1, maxLength: 8 }), (all) => {
         const pods = all.map((each, index) => makePod(`p${index}`, { spec: { tolerations: [bears(dust, each)] } }));
         const timed = [{ taint: dust, sinceMs: startMs }];

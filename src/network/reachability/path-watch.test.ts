@@ -1,6 +1,6 @@
 /** A fleet in which boards publish their paths and choose relays from them, without a tunnel: time passes in steps. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { endpointAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import type { TunnelPeer } from "../ports.ts";
@@ -191,14 +191,14 @@ describe("boards without a direct path", () => {
     expect(fleet.writes).toBe(0);
   });
 
-  it("settle on the same voter at both ends, whatever the networks, restarts and losses before", () => {
+  it("settle on the same voter at both ends, whatever the networks, restarts and losses before", async () => {
     const event = fc.record({
       board: fc.nat(4),
       kind: fc.constantFrom("move", "off", "restart" as const),
       lan: fc.nat(3),
       afterSeconds: fc.nat(400),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(3), { minLength: 3, maxLength: 3 }),
         fc.array(event, { maxLength: 6 }),

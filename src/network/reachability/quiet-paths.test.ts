@@ -1,5 +1,5 @@
 /** What a board pays for its tunnels, and that every pod stays in reach. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type BoardPlan, type SimulatedBoard, SimulatedMesh } from "../../../test/support/network/simulated-mesh.ts";
 import { type Place, placeReport, withListed } from "../../api/board-place.ts";
@@ -74,7 +74,7 @@ describe("the first packet", () => {
     isMetered: fc.boolean(),
   });
 
-  it("arrives between any two boards after any time of silence", { timeout: 300_000 }, () => {
+  it("arrives between any two boards after any time of silence", { timeout: 300_000 }, async () => {
     const story = fc.property(fc.array(boardPlan, { minLength: 2, maxLength: 5 }), fc.nat(300), (plans, seconds) => {
       const fleet = new SimulatedMesh([{}, { lan: 1 }, ...plans], 2);
       fleet.pass(10 * minuteMs);
@@ -82,7 +82,7 @@ describe("the first packet", () => {
       fleet.pass(seconds * 1_000);
       expect(listFailedPairs(fleet)).toEqual([]);
     });
-    fc.assert(story, { numRuns: 30 });
+    await fc.assert(story, { numRuns: 30 });
   });
 
   it("leaves a metered board silent again soon", () => {

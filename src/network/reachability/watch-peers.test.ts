@@ -1,6 +1,6 @@
 /** A board's neighbours as its tunnel counts them, under a clock that the test moves. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { partContext } from "../../../test/support/lib/part-context.ts";
 import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
@@ -224,9 +224,9 @@ describe("a board's neighbours", () => {
     await neighbours.stop();
   });
 
-  it("are in reach whenever something has just come from them", () => {
+  it("are in reach whenever something has just come from them", async () => {
     const growth = fc.record({ sent: fc.nat(500), received: fc.nat(500), afterMs: fc.nat(30_000) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(growth, { minLength: 1 }), (growths) => {
         let peers: PeerStates = new Map();
         let count: PeerCount = { node: "far", hasEndpoint: true, sentBytes: 0, receivedBytes: 0 };

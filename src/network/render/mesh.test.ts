@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { endpointAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import { overlaps, type Prefix, parsePrefix } from "../../lib/ipv4.ts";
@@ -79,13 +79,13 @@ describe("the mesh", () => {
     ]);
   });
 
-  it("never holds two claims to one address", () => {
+  it("never holds two claims to one address", async () => {
     const anyNode = fc.record({
       id: fc.integer({ min: 1, max: 9 }),
       third: fc.integer({ min: 0, max: 4 }),
       bits: fc.constantFrom(20, 24, 25),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(anyNode, { selector: ({ id }) => id }), (claims) => {
         const mesh = plan(
           ...claims.map(({ id, third, bits }) => node(`b${id}`, `10.42.${bits === 20 ? 0 : third}.0/${bits}`)),

@@ -1,5 +1,5 @@
 /** Both ends of every pair choose the same path, whatever their Nodes say. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { siteLabel } from "../../api/board-labels.ts";
 import { type Place, placeReport } from "../../api/board-place.ts";
@@ -26,7 +26,7 @@ function findPeer(from: number, to: number, nodes: readonly MeshNode[], voters: 
 const behind = (router: string) => placeReport.entry({ lan: "192.168.1.0/24", router });
 const newVoter = [{ node: "b0", passesNotes: true }];
 
-it("both boards choose the same relay, and agree which of them must be called", () => {
+it("both boards choose the same relay, and agree which of them must be called", async () => {
   const names = fc.subarray(["b0", "b1", "b2", "b3", "b4"]);
   const lans = fc.subarray(["a r", "a s", "b r"]);
   const place: fc.Arbitrary<Place> = fc.record(
@@ -47,7 +47,7 @@ it("both boards choose the same relay, and agree which of them must be called", 
     relayed: names,
   });
   const boards = fc.array(board, { minLength: 5, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(boards, fc.array(fc.boolean(), { minLength: 1, maxLength: 3 }), (all, offline) => {
       const nodes = all.map(({ place, site, relays, relayed }, index) => {
         const report = writePathReport({ relays: relays.filter((name) => name !== `b${index}`), relayed });

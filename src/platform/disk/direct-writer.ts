@@ -80,7 +80,7 @@ export class DirectWriter {
     this.#memory.isInUse = true;
     try {
       this.#memory.bytes.set(bytes);
-      for (let written = 0; written < byteLength; ) {
+      for (let written = 0; written < byteLength;) {
         written += (await this.#handle.write(this.#memory.bytes, written, byteLength - written, at + written))
           .bytesWritten;
       }

@@ -107,7 +107,7 @@ function isFull(error: unknown): boolean {
 }
 
 async function writeWhole(handle: FileHandle, at: number, bytes: Uint8Array): Promise<void> {
-  for (let written = 0; written < bytes.byteLength; ) {
+  for (let written = 0; written < bytes.byteLength;) {
     const { bytesWritten } = await handle.write(bytes, written, bytes.byteLength - written, at + written);
     written += bytesWritten;
   }

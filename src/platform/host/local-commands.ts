@@ -8,6 +8,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { dirname } from "node:path";
 import { text } from "node:stream/consumers";
 import { messageOf } from "../../lib/errors.ts";
+import { readHalfOpen } from "./read-half-open.ts";
 
 const socketPath = "/run/bramble/commands.sock";
 const commandBytesMax = 100;
@@ -41,7 +42,7 @@ export async function serveLocalCommands(
 /** Runs the command named on the socket. Returns its error message, or an empty string on success. */
 async function runRequestedCommand(commands: LocalCommands, socket: Socket): Promise<string> {
   let name = "";
-  for await (const chunk of socket) if (name.length < commandBytesMax) name += String(chunk);
+  for await (const chunk of readHalfOpen(socket)) if (name.length < commandBytesMax) name += String(chunk);
   const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
   if (command === undefined) return "the running bramble is of another version, which does not know this command";
   try {

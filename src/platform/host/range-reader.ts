@@ -8,7 +8,7 @@ export type ReadRange = (at: number, length: number) => Buffer;
 export function rangeReader(descriptor: number, path: string): ReadRange {
   return (at, length) => {
     const bytes = Buffer.allocUnsafeSlow(length);
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const count = readSync(descriptor, bytes, done, length - done, at + done);
       if (count === 0) throw new Error(`${path} is incomplete`);
       done += count;

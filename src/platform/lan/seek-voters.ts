@@ -41,7 +41,7 @@ export interface SeekingOptions {
 export async function seekVoters(options: SeekingOptions, signal: AbortSignal): Promise<void> {
   const { isLost, clock } = options;
   const search = new Search(options);
-  for (let lostSinceMs: number | undefined; !signal.aborted; ) {
+  for (let lostSinceMs: number | undefined; !signal.aborted;) {
     if (!isLost()) {
       lostSinceMs = undefined;
       search.end();

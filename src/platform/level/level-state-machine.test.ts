@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, it } from "vitest";
 import { modelProperty } from "../../../test/support/store/state-machine-model.ts";
 import { LevelStateBackend } from "./level-state-backend.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { VoterId } from "../../replication/ports.ts";
 import { admitConnection, authorizePublish, boardWill, maySubscribe, type Peer } from "./access.ts";
@@ -108,7 +108,7 @@ describe("admission", () => {
   });
 });
 
-it("no topic text lets a board speak for another", () => {
+it("no topic text lets a board speak for another", async () => {
   const segment = fc.constantFrom(
     "bramble",
     "home",
@@ -124,7 +124,7 @@ it("no topic text lets a board speak for another", () => {
     "+",
     "..",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(segment, { maxLength: 8 }), (segments) => {
       const topic = segments.join("/");
       if (!allowed(board, topic)) return;

@@ -187,6 +187,11 @@ export class ControlBroker {
       // Aedes' heartbeat is only for clusters of brokers with a shared store, so make it rare.
       heartbeatInterval: 24 * 60 * 60 * 1_000,
       preConnect: (client, packet, done) => {
+        // MQTT 5 would let a client delay its will, and pass the limit of the keep-alive interval.
+        if (packet.protocolVersion === 5) {
+          done(new Refusal("boards and voters speak MQTT 3.1.1"), false);
+          return;
+        }
         const session = this.#sessions.get(client);
         const { clientId, will } = packet;
         const attempt = { clientId, clean: packet.clean === true, ...(will !== undefined && { will: readWill(will) }) };

@@ -239,6 +239,7 @@ describe("the broker", () => {
     ["another board's client id", "board/b3", {}],
     ["a client id of a prototype's name", "__proto__", {}],
     ["a voter's client id", "voter/b2.0a1b2c3d", {}],
+    ["MQTT 5", "board/b2", { protocolVersion: 5 }],
     ["no keep-alive", "board/b2", { keepalive: 0 }],
     ["a client id that is too long", "x".repeat(2_000), {}],
   ] as const)("refuses a board that connects with %s", async (_, clientId, extra) => {

@@ -14,11 +14,17 @@ export class Refusal extends Error {
 export function limitPacketSize(stream: Duplex, meter: PacketMeter, take: (chunk: Buffer) => Buffer | undefined): void {
   const read = stream.read.bind(stream);
   stream.read = (size?: number) => {
-    const chunk: unknown = read(size);
-    if (!(chunk instanceof Buffer)) return chunk;
-    const { isBetweenPackets } = meter;
-    if (meter.accept(chunk)) return isBetweenPackets ? (take(chunk) ?? null) : chunk;
-    stream.destroy(new Refusal(`a packet is longer than ${meter.bodyBytesMax} bytes`));
-    return null;
+    // After `null`, the reader waits for an event that comes only once all buffered chunks are read.
+    for (;;) {
+      const chunk: unknown = read(size);
+      if (!(chunk instanceof Buffer)) return chunk;
+      const { isBetweenPackets } = meter;
+      if (!meter.accept(chunk)) {
+        stream.destroy(new Refusal(`a packet is longer than ${meter.bodyBytesMax} bytes`));
+        return null;
+      }
+      const rest = isBetweenPackets ? take(chunk) : chunk;
+      if (rest !== undefined) return rest;
+    }
   };
 }

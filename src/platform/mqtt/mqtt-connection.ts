@@ -2,7 +2,6 @@
  * One connection to a broker, from its first packet to its end. It never reconnects, and messages that were not sent are
  * lost with it. So no old message is repeated in a newer session.
  */
-import "./packet-numbers.ts";
 import type { Socket } from "node:net";
 import { type ConnectionOptions, checkServerIdentity, connect as connectTls, type TLSSocket } from "node:tls";
 import { MqttClient } from "mqtt";
@@ -83,6 +82,8 @@ export class MqttConnection {
     this.#options = options;
     const isProxied = options.target.kind === "proxy";
     this.#client = new MqttClient(() => this.#openSocket(), {
+      // The cache would hold 65,536 buffers.
+      writeCache: false,
       manualConnect: isProxied,
       clientId: options.clientId,
       // Protocol level 4 is MQTT 3.1.1, the version that Aedes supports.

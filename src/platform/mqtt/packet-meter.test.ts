@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { generate } from "mqtt-packet";
 import { describe, expect, it } from "vitest";
 import { PacketMeter } from "./packet-meter.ts";
@@ -17,8 +17,8 @@ function publish(payloadBytes: number): Uint8Array {
 const headerBytes = 3;
 
 describe("PacketMeter", () => {
-  it("lets pass what is within its limit, however it is cut up", () => {
-    fc.assert(
+  it("lets pass what is within its limit, however it is cut up", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 300 })), fc.integer({ min: 1, max: 50 }), (sizes, step) => {
         const stream = Buffer.concat(sizes.map(publish));
         const meter = new PacketMeter(300 + headerBytes);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { generate } from "mqtt-packet";
 import { describe, expect, it } from "vitest";
 import { encodePublishPacket, takeMessages } from "./publish-packet.ts";
@@ -37,10 +37,10 @@ describe("a message without an acknowledgement", () => {
     expect(taken(one ?? ping)).toEqual({ messages: ["one"], others: undefined });
   });
 
-  it("stays where it is incomplete, wherever the chunk ends", () => {
+  it("stays where it is incomplete, wherever the chunk ends", async () => {
     const whole = published(topic, Buffer.from("a message"));
     const length = { max: whole.byteLength - 1 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(length), (end) => {
         const part = whole.subarray(0, end);
         expect(taken(part)).toEqual({ messages: [], others: part });
@@ -52,8 +52,8 @@ describe("a message without an acknowledgement", () => {
     );
   });
 
-  it("is not found in bytes that are no packets", () => {
-    fc.assert(
+  it("is not found in bytes that are no packets", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         expect(taken(Buffer.from(bytes))).toEqual({ messages: [], others: Buffer.from(bytes) });
       }),

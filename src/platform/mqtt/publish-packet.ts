@@ -34,7 +34,7 @@ export function encodePublishPacket(topic: string, payload: Uint8Array): Buffer 
 export function takeMessages(chunk: Buffer, topic: Buffer, take: (payload: Buffer) => void): Buffer | undefined {
   const others: Buffer[] = [];
   let othersFrom = 0;
-  for (let at = 0; at < chunk.byteLength; ) {
+  for (let at = 0; at < chunk.byteLength;) {
     const packet = findPacketBounds(chunk, at);
     if (packet === undefined) break;
     const { bodyAt, end } = packet;

@@ -5,8 +5,7 @@
 export async function loadX509() {
   // The package's dependency injection reads decorator metadata through this polyfill, which must be there first.
   await import("reflect-metadata");
-  // The package is CommonJS, so in a bundle its exports are only under `default`.
-  return (await import("@peculiar/x509")).default;
+  return import("./x509-package.ts");
 }
 
 export type X509 = Awaited<ReturnType<typeof loadX509>>;

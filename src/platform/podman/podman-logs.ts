@@ -24,7 +24,7 @@ export async function* readPodmanLog(
   const first = file;
 
   async function* followFile(current: FileHandle): AsyncGenerator<Uint8Array> {
-    for (let position = 0; !signal.aborted; ) {
+    for (let position = 0; !signal.aborted;) {
       // Both checks come before the read, so that no later write is missed.
       const isLast = await hasEnded();
       const isReplaced = await wasFileReplaced(path, current);
@@ -58,7 +58,7 @@ async function wasFileReplaced(path: string, file: FileHandle): Promise<boolean>
 
 async function* readChunksFrom(file: FileHandle, start: number): AsyncGenerator<Uint8Array> {
   const { size } = await file.stat();
-  for (let position = start; position < size; ) {
+  for (let position = start; position < size;) {
     const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, size - position));
     const { bytesRead } = await file.read(buffer, 0, buffer.length, position);
     if (bytesRead === 0) return;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
 import type { BoardStream, StreamChannel, StreamRequest } from "../board-stream.ts";
@@ -24,7 +24,7 @@ class Pair {
 
   /** Until neither side has anything to say, and every reader has taken what there was. */
   async settle(): Promise<void> {
-    for (let quiet = 0; quiet < 3; ) {
+    for (let quiet = 0; quiet < 3;) {
       const moved = this.#move(this.opener, this.board) + this.#move(this.board, this.opener);
       await new Promise((resolve) => setImmediate(resolve));
       quiet = moved > 0 ? 0 : quiet + 1;
@@ -62,7 +62,7 @@ const chunksArbitrary = fc.array(
 describe("a stream", () => {
   it("delivers what was written, on each channel in order, and then ends, over any lossless pipe", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.tuple(chunksArbitrary, chunksArbitrary, chunksArbitrary), async ([input, out, err]) => {
+      fc.property(fc.tuple(chunksArbitrary, chunksArbitrary, chunksArbitrary), async ([input, out, err]) => {
         const pair = new Pair();
         const received = Promise.all([
           collect(pair.board, 0),
@@ -97,7 +97,7 @@ describe("a stream", () => {
 
   it("delivers a true beginning and ends with a reason where messages are lost", async () => {
     await fc.assert(
-      fc.asyncProperty(chunksArbitrary, fc.integer({ min: 1, max: 2 ** 30 }), async (out, seed) => {
+      fc.property(chunksArbitrary, fc.integer({ min: 1, max: 2 ** 30 }), async (out, seed) => {
         const pair = new Pair();
         let draw = seed;
         pair.loses = () => {
@@ -287,8 +287,8 @@ function afterEnd(header: { id: number; isFromBoard: boolean; sequence: number }
   ];
 }
 
-it("anything may be said to a stream, and it ends or goes on", () => {
-  fc.assert(
+it("anything may be said to a stream, and it ends or goes on", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 64 }), { maxLength: 20 }), (messages) => {
       const pair = new Pair();
       for (const message of messages) {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Call, decodeCall, encodeCall } from "./call-codec.ts";
 import { decodeEnvelope, encodeEnvelope } from "./envelope.ts";
@@ -40,17 +40,17 @@ const call: fc.Arbitrary<Call> = fc.oneof(
 );
 
 describe("calls as bytes", () => {
-  it("come back as they were", () => {
-    fc.assert(
+  it("come back as they were", async () => {
+    await fc.assert(
       fc.property(call, (its) => {
         expect(decodeCall(encodeCall(its))).toEqual(its);
       }),
     );
   });
 
-  it("are ignored when they are anything else", () => {
-    fc.assert(fc.property(fc.uint8Array(), (noise) => void decodeCall(noise)));
-    fc.assert(
+  it("are ignored when they are anything else", async () => {
+    await fc.assert(fc.property(fc.uint8Array(), (noise) => void decodeCall(noise)));
+    await fc.assert(
       fc.property(call, (its) => {
         const encoded = encodeCall(its);
         expect(decodeCall(encoded.subarray(0, encoded.byteLength - 1))).toBeUndefined();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Entry, Message, MessageBody, Peer } from "../../raft/message.ts";
 import { decodeMessage, encodeMessage } from "./message-codec.ts";
@@ -55,8 +55,8 @@ const body: fc.Arbitrary<MessageBody> = fc.oneof(
 );
 
 describe("raft messages as bytes", () => {
-  it("come back as they were", () => {
-    fc.assert(
+  it("come back as they were", async () => {
+    await fc.assert(
       fc.property(body, count, (its, term) => {
         const message: Message = { from: "b1.0000000a", to: "b2.0000000b", term, ...its };
         const received = decodeMessage(encodeMessage(message, '{"node":"b1"}'), message.from, message.to);
@@ -77,9 +77,9 @@ describe("raft messages as bytes", () => {
     expect(decodeMessage(encodeMessage(message, ""), "a", "b")).toBeUndefined();
   });
 
-  it("are ignored when they are anything else, however they are cut or changed", () => {
-    fc.assert(fc.property(fc.uint8Array(), (noise) => void decodeMessage(noise, "a", "b")));
-    fc.assert(
+  it("are ignored when they are anything else, however they are cut or changed", async () => {
+    await fc.assert(fc.property(fc.uint8Array(), (noise) => void decodeMessage(noise, "a", "b")));
+    await fc.assert(
       fc.property(body, fc.nat(), fc.nat({ max: 255 }), (its, place, value) => {
         const encoded = encodeMessage({ from: "a", to: "b", term: 7, ...its }, "");
         expect(decodeMessage(encoded.subarray(0, encoded.byteLength - 1), "a", "b")).toBeUndefined();

@@ -153,7 +153,7 @@ function isHeaderIntact(header: Buffer, checksum: Checksum): boolean {
  * is all zeros, which written data never is: values are text, and `packLogRecord` checks compressed ones.
  */
 function isUnfinished(segment: Buffer, from: number, to: number): boolean {
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const sectorEnd = Math.min(to, (Math.floor(at / sectorContentBytes) + 1) * sectorContentBytes);
     if (isZero(segment.subarray(at, sectorEnd))) return true;
     at = sectorEnd;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { TerminalError } from "../../lib/errors.ts";
 import { MalformedError } from "../encoding/byte-codec.ts";
@@ -21,9 +21,9 @@ describe("a packed record", () => {
     expect(packLogRecord(group).byteLength).toBeLessThan(encodeLogRecord(group).byteLength / 3);
   });
 
-  it("is what it was before, whatever its size and content", () => {
+  it("is what it was before, whatever its size and content", async () => {
     const text = fc.string({ unit: fc.constantFrom("a", "7", "\0", "é", "€", "🌿"), maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(text, fc.nat(100), fc.nat(20), (part, times, entries) => {
         const record = recordOf(Array(entries).fill(part.repeat(times)));
         const packed = packLogRecord(record);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type DiskWrite, MemoryDisk } from "../../../test/support/replication/memory-disk.ts";
 import { UsageError } from "../../lib/errors.ts";
@@ -97,7 +97,7 @@ describe("the segment log", () => {
       fc.record({ type: fc.constant("reopen" as const) }),
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(action, { maxLength: 40 }), async (actions) => {
+      fc.property(fc.array(action, { maxLength: 40 }), async (actions) => {
         const disk = new MemoryDisk();
         let { log } = await SegmentLog.open(disk, sizes);
         const model = newModel();
@@ -207,7 +207,7 @@ describe("a write cut short by a power cut", () => {
   const bySector =
     (isWritten: (sector: number) => boolean) =>
     (file: Buffer, { at, bytes }: DiskWrite) => {
-      for (let from = at; from < at + bytes.byteLength; ) {
+      for (let from = at; from < at + bytes.byteLength;) {
         const to = Math.min(at + bytes.byteLength, (Math.floor(from / sector) + 1) * sector);
         if (isWritten(Math.floor((from - (at % sector)) / sector))) file.set(bytes.subarray(from - at, to - at), from);
         from = to;

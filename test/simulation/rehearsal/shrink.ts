@@ -15,7 +15,7 @@ export async function shrink(
     if (isSame) best = { steps: candidate, outcome: next };
     return isSame;
   };
-  for (let length = Infinity; best.steps.length < length; ) {
+  for (let length = Infinity; best.steps.length < length;) {
     length = best.steps.length;
     for (let at = length - 1; at >= 0; at -= 1) await attempt(best.steps.toSpliced(at, 1));
   }

@@ -1,5 +1,5 @@
 /** Any object that a schema takes, as its parser gives it: for properties that hold for every kind. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { z } from "zod";
 import { fieldsOf, isOptionalField, type Unwrapped, unwrap } from "../../../src/api/meta/schema-walk.ts";
 

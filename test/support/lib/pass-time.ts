@@ -3,11 +3,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { assert } from "../../../src/lib/assert.ts";
 import { eventually } from "./eventually.ts";
+import { isUsingFiles } from "./file-work.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 
 const diskWaitMsMax = 30_000;
-
-const isUsingFiles = (): boolean => process.getActiveResourcesInfo().some((kind) => /^(FSReq|CloseReq)/.test(kind));
 
 /** Resolves when this process has no file operation in progress. Rejects after 30 seconds. */
 export async function waitForDisk(): Promise<void> {

@@ -183,7 +183,7 @@ export class SimulatedMesh {
   }
 
   #checkDueBoards(): void {
-    for (let due = this.boards; due.length > 0; ) {
+    for (let due = this.boards; due.length > 0;) {
       due = this.boards.filter(({ isOn, dueMs }) => isOn && dueMs <= this.#nowMs);
       for (const board of due) this.#check(board);
     }

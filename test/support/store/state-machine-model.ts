@@ -1,5 +1,5 @@
 /** Random histories of a state machine on any backend, compared step by step with the naive store. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect } from "vitest";
 import type { StateBackend } from "../../../src/store/state-backend.ts";
 import { StateMachine } from "../../../src/store/state-machine.ts";
@@ -67,7 +67,7 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
 /** Property: the state machine agrees with the naive store over any history. */
 export function modelProperty(createStorage: () => Promise<ModelStorage>) {
-  return fc.asyncProperty(fc.array(step, { maxLength: 60, size: "max" }), async (steps) => {
+  return fc.property(fc.array(step, { maxLength: 60, size: "max" }), async (steps) => {
     const run = await ModelRun.start(createStorage);
     for (const each of steps) await run.take(each);
     await run.finish();

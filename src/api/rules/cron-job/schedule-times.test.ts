@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parseCronSchedule } from "../../kinds/batch/cron-schedule.ts";
 import { formatTime } from "../../meta/time.ts";
@@ -90,12 +90,12 @@ describe("the times that have passed", () => {
     expect(since(ms, text)).toEqual([latest, areMany]);
   });
 
-  it("are the minutes whose fields match, in any zone", () => {
+  it("are the minutes whose fields match, in any zone", async () => {
     const field = (max: number) =>
       fc.oneof(fc.constant("*"), fc.integer({ min: 1, max }).map(String), fc.constant("*/7"));
     const zones = fc.constantFrom("UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Asia/Kathmandu");
     const start = fc.integer({ min: Date.UTC(2026, 0, 1), max: Date.UTC(2027, 0, 1) });
-    fc.assert(
+    await fc.assert(
       fc.property(field(59), field(23), field(28), zones, start, (minute, hour, day, timeZone, startMs) => {
         const schedule = scheduleOf(`${minute} ${hour} ${day} * *`);
         const next = nextRunTime(schedule, runtimeTimeZone(timeZone), startMs);

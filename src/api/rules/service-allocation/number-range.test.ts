@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatAddress } from "../../../lib/ipv4.ts";
 import { seededRandom } from "../../../lib/random.ts";
@@ -57,8 +57,8 @@ describe("a number that is chosen", () => {
     expect(fill(1).slice(0, 8)).not.toEqual(fill(2).slice(0, 8));
   });
 
-  it("is free and within the range, whatever is taken", () => {
-    fc.assert(
+  it("is free and within the range, whatever is taken", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 60 }), fc.nat({ max: 70 }), fc.nat(), fc.uint8Array(), (...drawn) => {
         const [size, band, seed, holes] = drawn;
         const drawnRange = { first: 5, last: 4 + size, staticCount: Math.min(band, size) };

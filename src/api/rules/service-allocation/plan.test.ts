@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatAddress, parseAddress } from "../../../lib/ipv4.ts";
 import { seededRandom } from "../../../lib/random.ts";
@@ -200,9 +200,9 @@ describe("Services that come, change and go", () => {
     return { type, ports: [port(80), port(81)], ...(type === "ExternalName" && { externalName: "x.example.com" }) };
   };
 
-  it("never hold the same, and what they give back is free", () => {
+  it("never hold the same, and what they give back is free", async () => {
     const step = fc.record({ name: fc.nat({ max: 30 }), type: fc.constantFrom(...types, "Gone" as const) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), fc.nat(), (steps, seed) => {
         const held = new HeldNumbers();
         const random = seededRandom(seed);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { PolicyRule } from "../../../api/kinds/rbac/policy-rule.ts";
 import type { RequestAttributes } from "../request-attributes.ts";
@@ -34,8 +34,8 @@ const request: fc.Arbitrary<RequestAttributes> = fc.oneof(
   fc.record({ type: fc.constant("path" as const), verb, path: fc.constantFrom("/a", "/a/b", "/ab", "/c") }),
 );
 
-it("whoever grants only what he has grants no request that he may not make himself", () => {
-  fc.assert(
+it("whoever grants only what he has grants no request that he may not make himself", async () => {
+  await fc.assert(
     fc.property(rules, rules, request, (owned, wanted, asked) => {
       fc.pre(uncoveredRights(owned, wanted).length === 0);
       const isGranted = wanted.some((rule) => ruleAllows(rule, asked));
@@ -45,8 +45,8 @@ it("whoever grants only what he has grants no request that he may not make himse
   );
 });
 
-it("whoever has a role may grant it, and everybody may grant nothing", () => {
-  fc.assert(
+it("whoever has a role may grant it, and everybody may grant nothing", async () => {
+  await fc.assert(
     fc.property(rules, rules, (owned, more) => {
       expect(uncoveredRights([...more, ...owned], owned)).toEqual([]);
       expect(uncoveredRights(owned, [])).toEqual([]);

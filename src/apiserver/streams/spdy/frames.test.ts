@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { controlBytesMax, SpdyFrameReader } from "./frame-reader.ts";
 import { SpdyFrameWriter } from "./frame-writer.ts";
@@ -48,8 +48,8 @@ const frame: fc.Arbitrary<SpdyFrame> = fc.oneof(
 );
 
 describe("frames", () => {
-  it("are read as they were written, however the bytes are cut", () => {
-    fc.assert(
+  it("are read as they were written, however the bytes are cut", async () => {
+    await fc.assert(
       fc.property(fc.array(frame, { maxLength: 12 }), fc.array(fc.integer({ min: 1, max: 40 })), (frames, cuts) => {
         const writer = new SpdyFrameWriter();
         const bytes = Buffer.concat(frames.flatMap((each) => writer.write(each)));
@@ -96,8 +96,8 @@ describe("frames", () => {
     expect(() => read([Buffer.from(hex, "hex")])).toThrow(SpdyError);
   });
 
-  it("that are noise never do worse than that", () => {
-    fc.assert(
+  it("that are noise never do worse than that", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (noise) => {
         try {
           read([noise]);

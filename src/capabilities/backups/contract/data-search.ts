@@ -17,12 +17,7 @@ import { type RestoreRequest, readRestoreRequest, restoreAnnotations } from "./r
  * With `NoNewerData` the condition is false, and the backup may be restored.
  */
 export type SearchReason =
-  | "WaitingForBoards"
-  | "WaitingForKeptBoards"
-  | "KeptBoardAway"
-  | "NewestUnknown"
-  | "ClaimNotBound"
-  | "NoNewerData";
+  "WaitingForBoards" | "WaitingForKeptBoards" | "KeptBoardAway" | "NewestUnknown" | "ClaimNotBound" | "NoNewerData";
 export type FirstSearchReason = Exclude<SearchReason, "KeptBoardAway" | "NewestUnknown" | "ClaimNotBound">;
 
 export const firstWaits = ["WaitingForBoards", "WaitingForKeptBoards"] as const;

@@ -34,7 +34,7 @@ class Board {
   }
 
   pass(durationMs = 0): void {
-    for (let leftMs = durationMs; ; ) {
+    for (let leftMs = durationMs; ;) {
       const stepMs = Math.min(leftMs, this.#plan() ?? leftMs);
       if (leftMs === 0) return;
       this.dateMs += stepMs;

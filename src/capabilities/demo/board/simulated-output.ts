@@ -31,7 +31,7 @@ export class SimulatedLog {
     const tell = () => this.#tell();
     signal.addEventListener("abort", tell, { once: true });
     const first = tailLines === undefined ? 0 : Math.max(0, this.#lines.length - tailLines);
-    for (let index = first; !signal.aborted; ) {
+    for (let index = first; !signal.aborted;) {
       const line = this.#lines[index];
       if (line === undefined) {
         if (!follow || this.#isOver) break;

@@ -25,7 +25,7 @@ export interface FileRange {
 export async function* readRange({ path, start, size }: FileRange): AsyncGenerator<Buffer, void, undefined> {
   const file = await open(path);
   try {
-    for (let done = 0; done < size; ) {
+    for (let done = 0; done < size;) {
       const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, size - done));
       const { bytesRead } = await file.read(buffer, 0, buffer.length, start + done);
       if (bytesRead === 0) return;
@@ -66,7 +66,7 @@ export async function* regroupChunks(chunks: Chunks, size: number): Chunks {
   let buffer = Buffer.allocUnsafe(size);
   let filled = 0;
   for await (const chunk of chunks) {
-    for (let done = 0; done < chunk.length; ) {
+    for (let done = 0; done < chunk.length;) {
       const part = chunk.subarray(done, done + size - filled);
       buffer.set(part, filled);
       filled += part.length;
@@ -116,7 +116,7 @@ export class ByteReader implements AsyncDisposable {
   }
 
   async *take(count: number): AsyncGenerator<Uint8Array, void, undefined> {
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       await this.#requireMoreBytes();
       const chunk = this.#rest.subarray(0, left);
       this.#rest = this.#rest.subarray(chunk.length);
@@ -136,7 +136,7 @@ export class ByteReader implements AsyncDisposable {
 
   async readLine(bytesMax: number): Promise<string> {
     const parts: Uint8Array[] = [];
-    for (let bytes = 0; bytes <= bytesMax; ) {
+    for (let bytes = 0; bytes <= bytesMax;) {
       await this.#requireMoreBytes();
       const end = this.#rest.indexOf(10);
       const part = end < 0 ? this.#rest : this.#rest.subarray(0, end + 1);

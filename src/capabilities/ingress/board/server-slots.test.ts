@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { ProxyPool, ProxyServer } from "./proxy-plan.ts";
 import { assignSlots, slotCommands } from "./server-slots.ts";
@@ -17,9 +17,9 @@ it("a server keeps its place, and a new one takes a free one", () => {
   expect(slotCommands(second, second)).toEqual([]);
 });
 
-it("every server has one place, whatever came before", () => {
+it("every server has one place, whatever came before", async () => {
   const servers = fc.uniqueArray(fc.integer({ min: 1, max: 40 }).map((number) => `10.42.1.${number}`));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(servers, { minLength: 1, maxLength: 5 }), (states) => {
       let slots = assignSlots(new Map(), []);
       for (const state of states) {

@@ -1,5 +1,4 @@
 /** One connection to a user's broker. MQTT 5 is tried first, because only that version reports refused messages. */
-import "../../../platform/mqtt/packet-numbers.ts";
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { MqttClient } from "mqtt";
@@ -57,6 +56,8 @@ class Session implements BrokerSession {
     });
     this.#socket.on("error", (error) => this.#closeWithError(error));
     this.#client = new MqttClient(() => this.#socket, {
+      // The cache would hold 65,536 buffers.
+      writeCache: false,
       clientId,
       protocolVersion: version,
       clean: true,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { ZoneRecord } from "./service-records.ts";
 import { Zone } from "./zone.ts";
@@ -25,8 +25,8 @@ describe("Zone", () => {
   const record = fc.constantFrom("a. A 10.43.0.1", "a. A 10.43.0.2", "b. A 10.43.0.1", "c. TXT x");
   const step = fc.record({ add: fc.array(record), isHeard: fc.boolean() });
 
-  it("brings a name server that missed any number of changes to the same records", () => {
-    fc.assert(
+  it("brings a name server that missed any number of changes to the same records", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 150 }), (steps) => {
         const zone = new Zone("cluster.local.", "ns.dns.cluster.local.");
         let present: readonly ZoneRecord[] = [];

@@ -137,7 +137,7 @@ export class ZonePrimary {
     stream.setTimeout(streamIdleMs, () => stream.destroy());
     stream.on("close", () => this.#open.delete(stream));
     stream.on("error", () => {});
-    stream.on("data", (bytes) => {
+    stream.on("data", (bytes: Buffer) => {
       received = Buffer.concat([received, bytes]);
       const length = received.length < 2 ? questionBytesMax : received.readUInt16BE();
       if (length > questionBytesMax || received.length > 2 + questionBytesMax) stream.destroy();

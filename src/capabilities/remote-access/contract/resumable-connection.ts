@@ -99,7 +99,7 @@ export class ResumableConnection {
 
   async #sendInput(): Promise<void> {
     for await (const chunk of this.#socket.input) {
-      for (let start = 0; start < chunk.length; ) {
+      for (let start = 0; start < chunk.length;) {
         const bytes = chunk.subarray(start, start + this.#window.frameBytes);
         start += bytes.length;
         await this.#enqueue({ type: "data", bytes });

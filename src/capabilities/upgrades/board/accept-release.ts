@@ -12,8 +12,7 @@ export interface Acceptor extends BoardModel {
 }
 
 export type Acceptance =
-  | { readonly file: ReleaseFile }
-  | { readonly state: "unfit" | "refused"; readonly message: string };
+  { readonly file: ReleaseFile } | { readonly state: "unfit" | "refused"; readonly message: string };
 
 export function checkOrderedRelease(order: UpgradeOrder, board: Acceptor): Acceptance {
   const { version, target } = order;

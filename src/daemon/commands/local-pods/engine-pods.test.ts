@@ -157,7 +157,7 @@ describe("bramble local logs and exec", () => {
     await start("web", { containers: [container("main"), container("second")] }, { annotations });
     expect((await bramble("local exec web -i -- false now")).code).toBe(3);
     expect(executed).toEqual(["second: false now"]);
-    expect(String(printed.read())).toBe("said\ntyped\n");
+    expect(String(printed.read(printed.readableLength))).toBe("said\ntyped\n");
     expect((await bramble("local exec web -t -- sh")).err).toContain("-t needs a terminal");
   });
 });

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
 import { type BareBoard, startBareBoard } from "../../../../test/support/platform/host/bare-board.ts";
@@ -51,6 +51,20 @@ describe("a dialler", () => {
     }
     clock.advance(60_000);
     expect(clock.pending).toBe(0);
+  });
+
+  it("still sends to a pod that has ended its own output", async () => {
+    const heard = Promise.withResolvers<string>();
+    await using listener = createServer({ allowHalfOpen: true }, (socket) => {
+      socket.end("all said").on("data", (bytes) => heard.resolve(String(bytes)));
+    }).listen(0, "127.0.0.1");
+    await once(listener, "listening");
+    const { port } = listener.address() as AddressInfo;
+    const connection = await podDialler(new VirtualClock()).dial(undefined, { address: undefined, port }, signal);
+    expect(await textOf(connection)).toBe("all said");
+    await connection.write(Buffer.from("late"));
+    expect(await heard.promise).toBe("late");
+    connection.close();
   });
 
   it("says why nobody is there, and hears of a client that went", async () => {

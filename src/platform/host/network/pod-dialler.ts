@@ -3,6 +3,7 @@
  * in the pod's namespace opens it and passes it back. The helper stays for a few seconds, since more connections often
  * follow.
  */
+
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { connect, Socket } from "node:net";
@@ -10,6 +11,7 @@ import { z } from "zod";
 import type { DialledSandbox, PodConnection, PodDialler } from "../../../agent/ports/network.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { startProcess } from "../child-process.ts";
+import { readHalfOpen } from "../read-half-open.ts";
 import { diallerCommand } from "./dialler-program.ts";
 import { enterNetwork } from "./pod-links.ts";
 
@@ -123,7 +125,7 @@ function toPodConnection(socket: Socket): PodConnection {
   socket.setNoDelay(true);
   socket.on("error", () => {});
   return {
-    input: socket,
+    input: readHalfOpen(socket),
     write: (bytes) =>
       new Promise((resolve, reject) => {
         socket.write(bytes, (error) => (error ? reject(error) : resolve()));

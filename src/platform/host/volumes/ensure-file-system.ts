@@ -40,7 +40,7 @@ const edgeBytes = 1 << 20;
 
 async function readDevice(device: FileHandle, at: number, length: number): Promise<Buffer> {
   const bytes = Buffer.alloc(length);
-  for (let done = 0; done < length; ) {
+  for (let done = 0; done < length;) {
     const { bytesRead } = await device.read(bytes, done, length - done, at + done);
     if (bytesRead === 0)
       throw new OperationalError("the disk is smaller than the size that it reports: use another one");

@@ -20,6 +20,8 @@ export function askBrokerLimit(
         secureContext: secureContextOf(credentials),
       });
     const client = new MqttClient(dial, {
+      // The cache would hold 65,536 buffers.
+      writeCache: false,
       clientId,
       protocolVersion: 5,
       clean: true,

@@ -1,5 +1,5 @@
 import { duplexPair } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { generate, type IConnectPacket, type Packet, parser } from "mqtt-packet";
 import { describe, expect, it } from "vitest";
 import { eventually } from "../../../../test/support/lib/eventually.ts";
@@ -256,7 +256,7 @@ describe("a connection", () => {
       .map(([kind, body]) => Uint8Array.of(kind, body.length, ...body));
     const said = fc.array(packets, { minLength: 1, maxLength: 4 });
     await fc.assert(
-      fc.asyncProperty(said, fc.boolean(), async (parts, isConnected) => {
+      fc.property(said, fc.boolean(), async (parts, isConnected) => {
         const client = new RawClient();
         if (isConnected) await client.connect();
         for (const part of parts) client.sayBytes(part);

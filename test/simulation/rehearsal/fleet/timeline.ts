@@ -1,8 +1,6 @@
 /** The virtual time of a rehearsal. It moves on only when nothing else can. */
+import { isUsingFiles } from "../../../support/lib/file-work.ts";
 import { VirtualTime } from "../../virtual-time.ts";
-
-/** What Node still has to do, apart from waiting for real time. */
-const work = /^(Immediate|FSReq|CloseReq)/;
 
 interface Wait {
   readonly isOver: () => boolean;
@@ -77,6 +75,7 @@ export class Timeline {
   }
 }
 
+/** Whether Node still has work, apart from waiting for real time. */
 function isBusy(): boolean {
-  return process.getActiveResourcesInfo().some((name) => work.test(name));
+  return isUsingFiles() || process.getActiveResourcesInfo().includes("Immediate");
 }

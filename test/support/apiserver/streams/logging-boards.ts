@@ -85,7 +85,7 @@ export class LoggingBoards implements BoardStreams {
     const { pod, tailLines = entries.length, sinceSeconds, timestamps, follow } = request;
     const sinceMs = sinceSeconds === undefined ? (request.sinceMs ?? 0) : this.nowMs - sinceSeconds * 1_000;
     const stamp = (timeMs: number) => (timestamps ? new Date(timeMs).toISOString().replace("Z", "000000Z ") : "");
-    for (let next = Math.max(0, entries.length - tailLines); stream.isOpen(); ) {
+    for (let next = Math.max(0, entries.length - tailLines); stream.isOpen();) {
       const some = entries.slice(next, next + 500);
       next += some.length;
       const lines = some

@@ -85,7 +85,7 @@ export class TrialBoard {
 
   /** Runs for this time, or until `isDone`. With `getsReboot`, the fleet reboots a board that awaits it. */
   async run(seconds: number, { isDone = () => false as boolean, getsReboot = true } = {}): Promise<void> {
-    for (let leftMs = seconds * 1_000; leftMs > 0 && !isDone(); ) {
+    for (let leftMs = seconds * 1_000; leftMs > 0 && !isDone();) {
       const outcome = await Promise.race([this.#reconcile().catch(() => ({ againMs: 5_000 })), this.#cut.promise]);
       const passedMs = outcome?.againMs === 0 ? 100 : 5_000;
       this.#uptimeMs += passedMs;

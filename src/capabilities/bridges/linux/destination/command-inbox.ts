@@ -88,7 +88,7 @@ export class CommandInbox {
 
   async #readWaiting(start: number, end: number): Promise<StoredMessage[]> {
     const waiting: StoredMessage[] = [];
-    for (let next = start; next < end; ) {
+    for (let next = start; next < end;) {
       const { from, messages } = await this.#queue.read(next);
       waiting.push(...messages.filter(({ position }) => position < end));
       next = from + messages.length;

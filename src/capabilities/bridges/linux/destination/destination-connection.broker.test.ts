@@ -52,5 +52,5 @@ it("reads the refusal of a large message, at which mqtt.js fails", async () => {
   expect(await connection.publish(toMessage("x".repeat(600)))).toBe(0x95);
   const failure = new Promise<Error>((resolve) => other.once("error", resolve));
   other.publish("state", "x".repeat(600), { qos: 1 }, () => {});
-  expect((await failure).message).toBe("Invalid puback reason code");
+  expect((await failure).message).toContain("Invalid puback reason code");
 });

@@ -107,7 +107,7 @@ export class DestinationLink {
   async #keepConnected(): Promise<void> {
     const { clock, errors, destination, random } = this.#options;
     const { signal } = this.#stopping;
-    for (let attempt = 0; !signal.aborted; ) {
+    for (let attempt = 0; !signal.aborted;) {
       const { end, wasHealthy, isUrgent } = await this.#connectAndSend().catch((end: unknown): Attempt => ({ end }));
       if (signal.aborted) return;
       errors.setCurrent("connection", describeEnd(destination, end));

@@ -304,7 +304,7 @@ export class MessageQueue {
 
   /** Takes the lock for one file at a time, so that writes do not wait for many removals. */
   async #removeUnneededFiles(): Promise<void> {
-    for (let hasRemoved = true; hasRemoved; )
+    for (let hasRemoved = true; hasRemoved;)
       hasRemoved = await this.#diskLock.run(() => this.#files.removeUnneeded(this.#savedCursor));
   }
 

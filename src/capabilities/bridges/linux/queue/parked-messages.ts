@@ -144,7 +144,7 @@ export class ParkedMessages {
 
   async #readAll(): Promise<void> {
     const { queue } = this;
-    for (let next = queue.state.cursor; next < queue.end; ) {
+    for (let next = queue.state.cursor; next < queue.end;) {
       if (this.#isClosed) return;
       const { from, messages } = await queue.read(next);
       for (const message of messages) {

@@ -27,7 +27,7 @@ function salvageMessages({ bytes, end, at }: Group, state: QueueState, checksum:
     (position) => bytes.readUInt32LE(bytes.length - (end - position) * recordChecksumBytes),
   );
   const groups: Group[] = [];
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const record = findRecord(bytes, offset);
     const position = record && positions.get(checksum(record))?.find((each) => each >= (groups.at(-1)?.end ?? 0));
     if (record === undefined || position === undefined) {

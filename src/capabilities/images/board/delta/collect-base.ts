@@ -87,7 +87,7 @@ class RewindableFile {
   }
 
   async append(chunk: Uint8Array): Promise<void> {
-    for (let done = 0; done < chunk.length; ) {
+    for (let done = 0; done < chunk.length;) {
       if (this.#buffered === this.#buffer.length) await this.flush();
       const part = chunk.subarray(done, done + this.#buffer.length - this.#buffered);
       this.#buffer.set(part, this.#buffered);
@@ -102,7 +102,7 @@ class RewindableFile {
   }
 
   async flush(): Promise<void> {
-    for (let done = 0; done < this.#buffered; ) {
+    for (let done = 0; done < this.#buffered;) {
       const written = await this.#handle.write(this.#buffer, done, this.#buffered - done, this.#bufferStart + done);
       done += written.bytesWritten;
     }

@@ -111,7 +111,7 @@ async function* encodeInstructions(layer: IndexedLayer, matches: readonly Match[
   let at = 0;
   let lastFile = -1;
   for (const match of [...matches, undefined]) {
-    for (const end = match?.start ?? layer.size; at < end; ) {
+    for (const end = match?.start ?? layer.size; at < end;) {
       const count = Math.min(literalBytesMax, end - at);
       yield encodeInstruction(instruction.bytes, count);
       yield* reader.take(count);

@@ -104,7 +104,7 @@ export class BlobStore {
     try {
       const { size } = await file.stat();
       const buffer = Buffer.allocUnsafeSlow(Math.min(chunkBytes, spool?.blob.size ?? size));
-      for (let at = from; ; ) {
+      for (let at = from; ;) {
         const count = Math.min(buffer.length, (spool?.bytes ?? size) - at);
         if (count <= 0) {
           const growing = spool?.growing;

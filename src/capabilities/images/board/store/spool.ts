@@ -92,7 +92,7 @@ export class Spool {
   }
 
   async #write(chunk: Uint8Array): Promise<void> {
-    for (let done = 0; done < chunk.length; )
+    for (let done = 0; done < chunk.length;)
       done += (await this.#file.write(chunk, done, chunk.length - done, this.#bytes + done)).bytesWritten;
     this.#hash.update(chunk);
     this.#bytes += chunk.length;

@@ -5,7 +5,7 @@ import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { type ImageFile, tar } from "../../../../../scripts/write-image.ts";
 import {
@@ -119,7 +119,7 @@ it("any difference gives the new layer byte for byte", async () => {
     await writeAndHashFile(join(scratch, name), Readable.from([bytes]));
     return { bytes, range: { path: join(scratch, name), start: 0, size: bytes.length } };
   };
-  const property = fc.asyncProperty(files, files, async (before, after) => {
+  const property = fc.property(files, files, async (before, after) => {
     const old = await saved("old", before);
     const next = await saved("new", after);
     const layer = new BaseLayer(old.range.path);

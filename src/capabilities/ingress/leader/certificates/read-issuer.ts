@@ -4,8 +4,7 @@ import type { Secret } from "../../../../api/kinds/secret.ts";
 import type { Issuer } from "./certificate-authority.ts";
 
 export type ReadIssuer =
-  | { readonly kind: "usable"; readonly issuer: Issuer }
-  | { readonly kind: "unusable"; readonly reason: string };
+  { readonly kind: "usable"; readonly issuer: Issuer } | { readonly kind: "unusable"; readonly reason: string };
 
 export const issuerNamespace = "kube-system";
 

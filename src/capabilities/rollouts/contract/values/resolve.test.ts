@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { listVariantProblems } from "./family.ts";
 import { resolvedDataFields, resolveValues } from "./resolve.ts";
@@ -15,7 +15,7 @@ function variant(version: number, nodes: string, content: Pick<Values, "data" | 
 const resolved = (...variants: Values[]) => resolveValues(base, variants, board);
 
 describe("resolveValues", () => {
-  it("takes each key from the narrowest variant, in whatever order they come", () => {
+  it("takes each key from the narrowest variant, in whatever order they come", async () => {
     const variants = [
       variant(1, "room=hall", { data: { b: "group", c: "group", d: "group" } }),
       variant(2, "kubernetes.io/hostname in (b1,b2)", { data: { c: "list", d: "list" } }),
@@ -25,7 +25,7 @@ describe("resolveValues", () => {
       variant(6, "room=(", { data: { a: "invalid" } }),
       variant(7, "", { data: { a: "empty" } }),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(variants, { minLength: variants.length }), (shuffled) => {
         const result = resolved(...shuffled);
         expect(resolvedDataFields(result).data).toEqual({ a: "base", b: "group", c: "list", d: "board", e: "group" });

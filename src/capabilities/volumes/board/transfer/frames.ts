@@ -63,7 +63,7 @@ export class ByteReader {
   /** Returns exactly `length` bytes, or undefined if the input ends first. */
   async read(length: number): Promise<Buffer | undefined> {
     const bytes = Buffer.allocUnsafe(length);
-    for (let filled = 0; filled < length; ) {
+    for (let filled = 0; filled < length;) {
       if (this.#rest.length === 0) {
         const chunk = await this.#next();
         if (chunk.done) return undefined;
@@ -96,7 +96,7 @@ export async function* readMessages(reader: ByteReader): AsyncGenerator<Received
 }
 
 function* decodeBatch(batch: Buffer): Generator<Received, void, undefined> {
-  for (let at = 0; at < batch.length; ) {
+  for (let at = 0; at < batch.length;) {
     if (at + 8 > batch.length) throw badPeerError("an incomplete message");
     const payloadAt = at + 8 + batch.readUInt32BE(at);
     const end = payloadAt + batch.readUInt32BE(at + 4);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { nameBytes, nameText, parseFilePath, pathText, plainNameText } from "./file-path.ts";
 
@@ -13,12 +13,12 @@ it.each([
   expect(plainNameText(name)).toBe(text);
 });
 
-it("gives every name a text without control characters, which can be typed back", () => {
+it("gives every name a text without control characters, which can be typed back", async () => {
   const names = fc.oneof(
     fc.uint8Array(),
     fc.string({ unit: fc.constantFrom("\\", "x", "4", "1", " ", "é", "\ufeff") }).map((text) => Buffer.from(text)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(names, (bytes) => {
       expect(nameText(bytes)).not.toMatch(/\p{Cc}/u);
       expect([...nameBytes(nameText(bytes))]).toEqual([...bytes]);

@@ -16,7 +16,7 @@ const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 export function nameText(bytes: Uint8Array): string {
   let text = "";
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const piece = bytes.subarray(at, at + sequenceLength(bytes[at] ?? 0));
     const character = decodeOrUndefined(piece);
     text += character === "\\" ? "\\\\" : (character ?? escapeBytes(piece.subarray(0, 1)));

@@ -129,7 +129,7 @@ class Follower {
 
   /** A command that takes the steps itself pauses only when they change nothing. */
   async #followToRest(): Promise<OperationStatus | undefined> {
-    for (let unchanged = 0; ; ) {
+    for (let unchanged = 0; ;) {
       const before = JSON.stringify(this.#status);
       const status = await this.#runner.follow();
       this.#status = status ?? this.#status;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   makeClaim,
@@ -205,8 +205,8 @@ describe("planClaim", () => {
     expect(show(step)).toBe(expected);
   });
 
-  it("reaches a bound claim in bounded rounds, with one volume, wherever a leader stops", () => {
-    fc.assert(
+  it("reaches a bound claim in bounded rounds, with one volume, wherever a leader stops", async () => {
+    await fc.assert(
       fc.property(fc.constantFrom("b1", "b2"), fc.boolean(), fc.boolean(), (board, premade, isDefault) => {
         let claim = makeClaim("data", { spec: isDefault ? {} : { storageClassName: "std" }, status: {} });
         const volumes = new Map<string, PersistentVolume>();

@@ -42,6 +42,6 @@ export async function readAt(file: FileHandle, buffer: Buffer, at: number): Prom
 
 /** Writes all bytes at an offset, repeating short writes, which a nearly full disk causes without an error. */
 export async function writeAt(file: FileHandle, bytes: Uint8Array, at: number): Promise<void> {
-  for (let written = 0; written < bytes.length; )
+  for (let written = 0; written < bytes.length;)
     written += (await file.write(bytes, written, bytes.length - written, at + written)).bytesWritten;
 }

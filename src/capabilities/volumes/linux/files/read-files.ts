@@ -72,7 +72,7 @@ export async function readClaimFile(
 }
 
 async function* readChunks(file: FileHandle, bytes: number): AsyncGenerator<Uint8Array> {
-  for (let at = 0; at < bytes; ) {
+  for (let at = 0; at < bytes;) {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(Math.min(chunkBytes, bytes - at)), { position: at });
     if (bytesRead === 0) return;
     yield buffer.subarray(0, bytesRead);

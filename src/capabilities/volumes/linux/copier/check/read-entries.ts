@@ -149,7 +149,7 @@ function isHole(segment: Buffer): boolean {
 function withoutSecurityLabels(extended: string): string {
   const bytes = Buffer.from(extended, "hex");
   let found = "";
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const valueAt = at + 4 + bytes.readUInt32BE(at);
     const end = valueAt + 4 + bytes.readUInt32BE(valueAt);
     if (!/^security\.(?!capability)/.test(bytes.toString("latin1", at + 4, valueAt)))

@@ -59,7 +59,7 @@ export class SentHashes implements AsyncDisposable {
   async fetch(content: Content, channel: Channel): Promise<Extent> {
     await channel.send({ type: "askHashes", ...content });
     const at = this.#scratch.length;
-    for (let last = -1; ; ) {
+    for (let last = -1; ;) {
       const answer = await channel.expect("hashes", "done");
       if (answer.type === "done") return { at, length: this.#scratch.length - at };
       if (answer.segment <= last || answer.payload.length > segmentHashesBytesMax) throw badPeerError("invalid hashes");
@@ -69,7 +69,7 @@ export class SentHashes implements AsyncDisposable {
   }
 
   async *segments({ at, length }: Extent): AsyncGenerator<SegmentHashes, undefined, undefined> {
-    for (let next = at; next < at + length; ) {
+    for (let next = at; next < at + length;) {
       const header = await this.#scratch.read({ at: next, length: headerBytes });
       const hashes = await this.#scratch.read({ at: next + headerBytes, length: header.readUInt32BE(4) });
       yield { index: header.readUInt32BE(0), tag: header.subarray(8), hashes };

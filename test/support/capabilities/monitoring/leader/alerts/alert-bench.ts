@@ -157,7 +157,7 @@ export async function openAlertBench(spec: object = {}) {
     async pass(seconds: number, step = 1) {
       for (let passed = 0; passed < seconds; passed += step) {
         clock.advance(step * 1000);
-        for (let quiet = 0, version = ""; quiet < 2; ) {
+        for (let quiet = 0, version = ""; quiet < 2;) {
           await pause(0);
           const { resourceVersion = "" } = (await receiver()).metadata;
           quiet = resourceVersion === version && (state.sending === 0 || state.isHanging) ? quiet + 1 : 0;
