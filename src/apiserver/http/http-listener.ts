@@ -8,6 +8,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type ServerOptions } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from "node:tls";
+import { ApiError } from "../../api/api-error.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { epochMs } from "../../lib/dates.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
@@ -17,6 +18,7 @@ import { distrustCertificate } from "../authentication/authenticate.ts";
 import { judgeExpiry } from "../authentication/certificate-expiry.ts";
 import { isBoardSocket, type RemovedBoards, removedReason, revokedReason } from "../joining/removed-boards.ts";
 import { upgradeProtocol } from "../streams/upgrade.ts";
+import { refuseUpgrade } from "../streams/upgrade-answer.ts";
 import { EarlyRequests } from "./early-requests.ts";
 import { limitHeaders } from "./header-limit.ts";
 
@@ -108,6 +110,12 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
   });
   const upgraded = new Set<Socket>();
   server.on("upgrade", (request, socket: Socket, head) => {
+    // While a request's body is incomplete, Node gives a plain stream in the place of the socket.
+    if (!request.complete) {
+      socket.on("error", () => {});
+      refuseUpgrade(request.socket, 400, ApiError.badRequest("an upgrade request must have no body").toStatus());
+      return;
+    }
     upgraded.add(socket);
     socket.once("close", () => upgraded.delete(socket));
     void handlers.upgrade?.(request, socket, head);

@@ -28,6 +28,7 @@ describe("an upgrade that fails", () => {
       "X-Stream-Protocol-Version: v9.channel.k8s.io\r\n",
       403,
     ],
+    ["with a body that is incomplete", `${pod}/exec${query("true")}`, "Content-Length: 1000\r\n", 400],
     ["of a path that does not stream", "/api/v1/pods", "", 404],
     ["of what follows a stream's path", `${pod}/exec/more${query("true")}`, "", 404],
     ["of a path that hides another", `${pod}/..%2fexec${query("true")}`, "", 400],
@@ -40,6 +41,12 @@ describe("an upgrade that fails", () => {
     expect(answer).toMatch(new RegExp(`^HTTP/1.1 ${code} `, "u"));
     expect(answer.match(/HTTP\/1\.1/gu)).toHaveLength(1);
     expect(answer).toContain('"kind":"Status"');
+  });
+
+  it("with a body in chunks is answered before the body has arrived", async () => {
+    const socket = open({});
+    socket.write(`POST ${pod}/exec${query("true")} HTTP/1.1\r\nHost: x\r\n${spdy}Transfer-Encoding: chunked\r\n\r\n`);
+    expect(await all(socket)).toContain("an upgrade request must have no body");
   });
 
   it("is refused to strangers and to boards like any request", async () => {
