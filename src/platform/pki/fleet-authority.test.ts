@@ -1,6 +1,7 @@
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from "node:crypto";
 import type { AddressInfo } from "node:net";
 import tls from "node:tls";
+import type { Name } from "@peculiar/x509";
 import { describe, expect, it } from "vitest";
 import { TerminalError } from "../../lib/errors.ts";
 import type { VoterId } from "../../replication/ports.ts";
@@ -123,7 +124,7 @@ async function identityOverTls(credentials: { key: string; cert: string }): Prom
 }
 
 describe("a person's certificate", () => {
-  async function requestOf(name: string): Promise<string> {
+  async function requestOf(name: string | Name): Promise<string> {
     const x509 = await loadX509();
     const keys = await crypto.subtle.generateKey({ name: "ECDSA", namedCurve: "P-256" }, true, ["sign", "verify"]);
     const extensions = [
@@ -141,6 +142,20 @@ describe("a person's certificate", () => {
     expect(certificate.keyUsage).toEqual(["1.3.6.1.5.5.7.3.2"]);
     expect(certificate.subjectAltName).toBeUndefined();
     expect(certificate.validToDate.getTime() - Date.now()).toBeLessThanOrEqual(3_600_000 + 1000);
+  });
+
+  it.each([
+    `#0c0e${Buffer.from("system:masters").toString("hex")}`,
+    '"system:masters"',
+    "system\\:masters",
+    "#1234",
+    "DOMAIN\\jane",
+    "Jürgen",
+  ])("has the name %s letter for letter", async (text) => {
+    const { Name } = await loadX509();
+    const csrPem = await requestOf(new Name([{ CN: [{ utf8String: text }] }, { O: [{ utf8String: text }] }]));
+    const { subject } = new X509Certificate(await authority.signClient({ csrPem })).toLegacyObject();
+    expect({ ...subject }).toEqual({ CN: text, O: text });
   });
 
   it("may be for an RSA key", async () => {

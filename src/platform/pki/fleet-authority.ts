@@ -110,7 +110,7 @@ export function openFleetAuthority(
   ) => {
     const ca = await readIssuerFields(caPem, x509);
     const certificate = await x509.X509CertificateGenerator.create({
-      subject: [{ CN: [subject.commonName] }, ...subject.organizations.map((group) => ({ O: [group] }))],
+      subject: toName(x509, subject),
       issuer: ca.subjectName,
       publicKey,
       signingKey: caKey.toCryptoKey(keyAlgorithm, false, ["sign"]),
@@ -159,6 +159,12 @@ export function openFleetAuthority(
         sign(x509, publicKey, frontProxySubject, [], { usages: [x509.ExtendedKeyUsage.clientAuth], days: boardDays }),
       ),
   };
+}
+
+/** In a plain string, the library would decode quotes, `\` and `#`, and so sign other names than those that were checked. */
+function toName({ Name }: X509, { commonName, organizations }: Subject) {
+  const groups = organizations.map((group) => ({ O: [{ utf8String: group }] }));
+  return new Name([{ CN: [{ utf8String: commonName }] }, ...groups]);
 }
 
 /** The issuer fields from the CA certificate. They are cached, because parsing takes a third of the signing time. */
