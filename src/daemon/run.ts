@@ -31,6 +31,7 @@ import { certifyVoterAddress, findCertifiedAddress } from "./board/parts/certifi
 import { clockFloor } from "./board/parts/clock.ts";
 import { startBoard } from "./board/start-board.ts";
 import { ownAddresses, waitForNewAddress } from "./board/watch-address.ts";
+import { exitOnBugs } from "./exit-on-bugs.ts";
 import { isEngineDown, missingRequirements, overlappingNetworks } from "./preflight.ts";
 import { completeRecovery } from "./recovery/pending-recovery.ts";
 import { openCredentials } from "./rekey/board-rekeys.ts";
@@ -124,17 +125,6 @@ async function requireRunnable(identity: BoardIdentity, directory: FleetDirector
   for (const reason of await overlappingNetworks(identity)) {
     log.warn("pods or Services may be unreachable from this board, and so may one of its networks", { reason });
   }
-}
-
-/** Exits on unexpected errors, because memory may be inconsistent. The supervisor then starts a new process. */
-function exitOnBugs(log: Logger): (error: unknown) => never {
-  const fail = (error: unknown): never => {
-    log.error("fatal error, the process exits", { err: error });
-    process.exit(1);
-  };
-  process.on("unhandledRejection", fail);
-  process.on("uncaughtException", fail);
-  return fail;
 }
 
 function buildBoard(
