@@ -86,7 +86,7 @@ export class MqttConnection {
       writeCache: false,
       manualConnect: isProxied,
       clientId: options.clientId,
-      // Protocol level 4 is MQTT 3.1.1, the version that Aedes supports.
+      // Protocol level 4 is MQTT 3.1.1, the only version that a voter's broker accepts.
       protocolVersion: 4,
       clean: true,
       keepalive: options.keepAliveSeconds ?? keepAliveSeconds,
