@@ -2,7 +2,8 @@
  * Ends the process if Node.js is too old, or if the pinned one could not start. It and the files that require it keep to the
  * syntax of Node 10, so that it is reached.
  */
-const { existsSync, readdirSync } = require("node:fs");
+// biome-ignore lint/style/useNodejsImportProtocol: Node 12 does not know the prefix.
+const { existsSync, readdirSync } = require("fs");
 const { optionalDependencies } = require("../package.json");
 
 const { platform, arch } = process;
@@ -19,6 +20,14 @@ const nodePackage =
 
 const runningMajor = Number.parseInt(process.versions.node, 10);
 
+// First, because the command below would put a Node that cannot start in the place of the old one.
+if (runningMajor < neededMajor && isDebianWithout("libatomic.so.1")) {
+  console.error(
+    `bramble: Node.js ${neededMajor}, on which bramble runs, needs a library that this system lacks: install it, then try again:\n\n    sudo apt-get install libatomic1`,
+  );
+  process.exit(1);
+}
+
 if (runningMajor < oldest) {
   const command =
     platform === "win32"
@@ -26,13 +35,6 @@ if (runningMajor < oldest) {
       : `npm install --global --prefix ~/.local ${nodePackage}@${neededMajor} && export PATH=~/.local/bin:"$PATH"`;
   console.error(
     `bramble: Node.js ${process.versions.node} is too old: install Node.js ${neededMajor}, for example with this command, then try again:\n\n    ${command}`,
-  );
-  process.exit(1);
-}
-
-if (runningMajor < neededMajor && isDebianWithout("libatomic.so.1")) {
-  console.error(
-    `bramble: Node.js ${neededMajor}, on which bramble runs, needs a library that this system lacks: install it, then try again:\n\n    sudo apt-get install libatomic1`,
   );
   process.exit(1);
 }
