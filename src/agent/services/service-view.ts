@@ -80,8 +80,7 @@ export class ServiceView {
       const service = serviceKeyOf(slice);
       if (service === undefined) continue;
       this.#slices.set(key, slice);
-      const keys = this.#slicesOf.get(service) ?? new Set();
-      this.#slicesOf.set(service, keys.add(key));
+      this.#slicesOf.getOrInsert(service, new Set()).add(key);
       touched.add(service);
     }
     return this.#recomputeServices(touched);

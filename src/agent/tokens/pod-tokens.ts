@@ -118,7 +118,6 @@ export class PodTokens {
   }
 
   #storeToken(uid: string, key: string, held: Held): void {
-    const ofPod = this.#held.get(uid) ?? new Map<string, Held>();
-    this.#held.set(uid, ofPod.set(key, held));
+    this.#held.getOrInsert(uid, new Map()).set(key, held);
   }
 }

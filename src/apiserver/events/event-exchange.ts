@@ -139,8 +139,7 @@ export class EventExchange {
   }
 
   #receiveAllEvents(from: VoterId, { events, isLast }: Extract<EventMessage, { readonly type: "all" }>): void {
-    const theirs = this.#heard.get(from) ?? new Map<StoreKey, string>();
-    this.#heard.set(from, theirs);
+    const theirs = this.#heard.getOrInsert(from, new Map());
     for (const { key, value } of events) theirs.set(key, value);
     this.#options.events.merge(events);
     if (!isLast) return;

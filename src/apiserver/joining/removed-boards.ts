@@ -61,8 +61,7 @@ export class RemovedBoards {
   /** Like `admitConnection`, for a caller that has already read the key of the peer's certificate. */
   admitsKey(key: string, socket: TLSSocket, onRemoved: () => void): boolean {
     if (this.#keys.has(key)) return false;
-    const open = this.#connections.get(key) ?? new Map<TLSSocket, () => void>();
-    this.#connections.set(key, open);
+    const open = this.#connections.getOrInsert(key, new Map());
     const isKnown = open.has(socket);
     open.set(socket, onRemoved);
     if (isKnown) return true;

@@ -38,8 +38,7 @@ export function trafficRules(direction: Direction, allowed: readonly AllowedTraf
     rendered[direction].set(traffic, known);
     for (const rule of known.rules) rules.add(rule);
     for (const block of known.blocks) {
-      const blocks = blocksByPorts.get(block.ports) ?? new Map();
-      blocksByPorts.set(block.ports, blocks.set(block.cidr, block));
+      blocksByPorts.getOrInsert(block.ports, new Map()).set(block.cidr, block);
     }
   }
   for (const [ports, blocks] of blocksByPorts) {

@@ -76,9 +76,7 @@ class Kept implements Index, Policy {
 
   #bindingsAt(key: StoreKey): Map<StoreKey, RoleBinding> {
     const namespace = namespaceOf(key);
-    const known = this.#roleBindings.get(namespace) ?? new Map<StoreKey, RoleBinding>();
-    this.#roleBindings.set(namespace, known);
-    return known;
+    return this.#roleBindings.getOrInsert(namespace, new Map());
   }
 }
 

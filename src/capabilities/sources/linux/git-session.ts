@@ -96,9 +96,7 @@ export class GitSession {
     const listed = await this.#runForText(["ls-tree", "-r", "-t", "-z", commit]);
     await forEachMatch(listed, /(\d\d)\d+ \w+ (\w+)\t([^\0]+)\0/g, ([, mode = "", id = "", path = ""]) => {
       entries.set(path, { id, type: entryTypes[mode] });
-      const names = folders.get(posix.dirname(path)) ?? [];
-      names.push(posix.basename(path));
-      folders.set(posix.dirname(path), names);
+      folders.getOrInsert(posix.dirname(path), []).push(posix.basename(path));
     });
     const missing = new Set<string>();
     const objects = await this.#runForText(["rev-list", "--objects", "--missing=print", "-1", commit]);

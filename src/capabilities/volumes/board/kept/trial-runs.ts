@@ -66,9 +66,7 @@ export class TrialRuns {
 
   /** All states of one record have the same list of volumes. */
   #openRunsOf({ volumes }: KeptRecord): Set<string> {
-    const open = this.#open.get(volumes) ?? new Set();
-    this.#open.set(volumes, open);
-    return open;
+    return this.#open.getOrInsert(volumes, new Set());
   }
 }
 
