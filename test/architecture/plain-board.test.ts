@@ -53,7 +53,7 @@ const localNameWork = /^src\/(platform\/lan\/host-|capabilities\/ingress\/linux\
 const otherCommands = /^src\/cli\/(objects\/.*-commands?|program|configuration)\.ts$/;
 /** What `scripts/lean-packages.ts` leaves out. */
 const unusedCode =
-  /^node_modules\/(mqtt\/node_modules|socks|tar-fs|thread-stream|worker-timers|ws|zod\/v4\/locales(?!\/en\.))\//;
+  /^node_modules\/(mqtt\/node_modules\/(?!mqtt-packet)[^/]+|socks|tar-fs|thread-stream|worker-timers|ws|zod\/v4\/locales(?!\/en\.))\//;
 /** Of the program's text; what it takes in memory is several times that. */
 const kilobytesMax = 2_375;
 const commandKilobytesMax = 250;
