@@ -12,6 +12,8 @@ import type { BrokerSession, BrokerSessionOptions, Destination } from "../leader
 const keepAliveSeconds = 10;
 /** The limit for unsent data. All topics of a large fleet together are smaller. */
 const unsentBytesMax = 8 * 1024 * 1024;
+/** What a PUBLISH packet has beside its topic and payload. */
+const headerBytesMax = 8;
 /** Retained messages have no end marker, so a pause of this length counts as their end. */
 const quietMs = 500;
 const retainedMsMax = 5_000;
@@ -106,6 +108,10 @@ class Session implements BrokerSession {
 
   send(topic: string, payload: Uint8Array, retain: boolean): void {
     if (this.#socket.writableLength > unsentBytesMax) this.#closeWithError(new Error("it accepts messages too slowly"));
+    // The client would drop such a message in silence.
+    const bytesMax = this.#client.serverProperties?.maximumPacketSize ?? Number.POSITIVE_INFINITY;
+    if (headerBytesMax + Buffer.byteLength(topic) + payload.byteLength > bytesMax)
+      this.#closeWithError(new Error(`it takes ${bytesMax} bytes at most, and ${topic} has more: raise its limit`));
     if (this.#socket.destroyed) return;
     // Pass no callback: each one would add its own listener for the socket's next "drain" event.
     this.#client.publish(topic, Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength), {

@@ -10,7 +10,6 @@ import type { Duplex } from "node:stream";
 import { generate, type Packet, parser } from "mqtt-packet";
 import type { Clock } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { readHalfOpen } from "../../host/read-half-open.ts";
 import { PacketMeter } from "../packet-meter.ts";
 import type { Explanation } from "./reasons.ts";
 
@@ -86,7 +85,7 @@ export class PacketStream {
     const parsing = parser();
     parsing.on("packet", (packet) => packets.push(packet));
     parsing.on("error", (error: unknown) => errors.push(error));
-    for await (const chunk of readHalfOpen(this.#stream)) {
+    for await (const chunk of this.#stream) {
       // Data after the end is read and dropped: unread data would make the kernel discard our last packet.
       if (this.#isOver) continue;
       if (!this.meter.accept(chunk)) {
