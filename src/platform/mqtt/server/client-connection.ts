@@ -54,6 +54,7 @@ export abstract class ClientConnection<Client> {
   protected client: Client | undefined;
   readonly #options: ClientConnectionOptions;
   #hasConnected = false;
+  #isCutOff = false;
   #keepAliveMs = 0;
 
   constructor(options: ClientConnectionOptions) {
@@ -107,6 +108,9 @@ export abstract class ClientConnection<Client> {
         else if (packet.cmd === "connect" && !this.#hasConnected) await this.#readConnect(packet);
         else this.refuse({ reason: "protocolError", text: `${packet.cmd} came before CONNECT` });
       }
+    } catch (error) {
+      // `refuse` has reported the cause, and has cut off the reading.
+      if (!this.#isCutOff) throw error;
     } finally {
       // Some kinds of streams do not close by themselves when the client has closed its end.
       this.#options.stream.destroy();
@@ -148,7 +152,8 @@ export abstract class ClientConnection<Client> {
   /** Closes the connection because of a packet that is not valid or not allowed. */
   protected refuse(why: Explanation): void {
     this.reportRefusal(why);
-    if (this.client === undefined) this.#options.stream.destroy();
+    this.#isCutOff = this.client === undefined;
+    if (this.#isCutOff) this.#options.stream.destroy();
     else this.end(why);
   }
 
