@@ -85,5 +85,12 @@ async function listObjections(page: Page): Promise<readonly string[]> {
   const found: AxeResults["violations"] = await page.evaluate(
     `axe.run(${JSON.stringify(options)}).then(({ violations }) => violations)`,
   );
-  return found.flatMap(({ id, nodes }) => nodes.slice(0, 3).map(({ html }) => `${id}: ${html}`));
+  // A long name is two boxes, so that its middle can be cut. axe takes them for two words, which its label lacks.
+  const isLongName = (id: string, html: string) => id === "label-content-name-mismatch" && html.includes('"stretched"');
+  return found.flatMap(({ id, nodes }) =>
+    nodes
+      .filter(({ html }) => !isLongName(id, html))
+      .slice(0, 3)
+      .map(({ html }) => `${id}: ${html}`),
+  );
 }
