@@ -75,7 +75,7 @@ export class ConnectedBoards {
     }
     // Turns off the pacing of writes for streams, which may carry a 1 GB image. Few boards ever get one.
     if (kind === streamKind) writeAtOnce(client.conn);
-    // Bypasses Aedes, whose writer keeps 8 KiB for each distinct packet length.
+    // Bypasses Aedes, which would write the packet in several pieces.
     const packet = encodePublishPacket(nodeTopic(this.#fleet, node, "down", kind), payload);
     // Defer the write: a connection is registered just before its CONNACK, which must be the first packet.
     setImmediate(() => client.conn.writable && client.conn.write(packet));

@@ -29,7 +29,7 @@ export function gzipChunks(chunks: AsyncIterable<Uint8Array>, level = constants.
 
 export const gunzipChunks = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGunzip({ chunkSize }));
 
-/** Decompresses the chunks. For zstd it runs an external program, because Node's decoder stops after one frame. */
+/** Decompresses the chunks. For all but gzip it runs an external program. */
 export function unpackChunks(
   chunks: AsyncIterable<Uint8Array>,
   compression: Compression | undefined,
