@@ -13,6 +13,8 @@ const { findOwnNodes, quotePath, root, tools } = require("./own-node.cjs");
 
 const program = join(root, "dist", "bramble.cjs");
 const words = process.argv.slice(2);
+const isCheckout = existsSync(join(root, "src"));
+const checkoutRemedy = `run \`npm run install-command\` in ${root}`;
 
 if (ignoresEndOfOptions() && words.some((word) => word.startsWith("--env-file"))) {
   console.error(
@@ -22,8 +24,8 @@ if (ignoresEndOfOptions() && words.some((word) => word.startsWith("--env-file"))
 }
 
 if (!existsSync(program)) {
-  const remedy = existsSync(join(root, "src"))
-    ? `run \`npm run install-command\` in ${root}`
+  const remedy = isCheckout
+    ? checkoutRemedy
     : "npm ran no script when it made this package, so repeat `npm install` or `npm pack` with --ignore-scripts=false";
   console.error(`bramble: the program has not been built: ${remedy}`);
   process.exit(1);
@@ -42,9 +44,10 @@ function ignoresEndOfOptions() {
 function runWithOwnNode() {
   const [node] = findOwnNodes();
   if (node === undefined) {
-    console.error(
-      `bramble: Node.js ${process.versions.node} is too old, and npm has not installed the package's own Node, perhaps because it blocks install scripts: install Node.js ${neededMajor}, or fetch it for bramble alone:\n\n    ${fetchNodeCommand()}`,
-    );
+    const advice = isCheckout
+      ? `this clone has no Node.js ${neededMajor} yet: ${checkoutRemedy}`
+      : `npm has not installed the package's own Node, perhaps because it blocks install scripts: install Node.js ${neededMajor}, or fetch it for bramble alone:\n\n    ${fetchNodeCommand()}`;
+    console.error(`bramble: Node.js ${process.versions.node} is too old, and ${advice}`);
     process.exit(1);
   }
   const child = spawn(node, ["--", program, ...words], { stdio: "inherit" });

@@ -1,10 +1,9 @@
 /** Installs what a build needs: the libraries, the bundler and Node. None of these needs an install script. */
-const { spawnSync } = require("node:child_process");
 const { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } = require("node:fs");
 const { join } = require("node:path");
 const { devDependencies, optionalDependencies } = require("../../package.json");
 const { neededMajor, nodePackage, pinnedVersion } = require("../check-node.cjs");
-const { findOwnNodes, root, tools } = require("../own-node.cjs");
+const { findOwnNodes, root, tools, versionOf } = require("../own-node.cjs");
 const { fail, npm, runStep, say } = require("./run-step.cjs");
 
 /** Only checks, tests and the manual's site use these. A build gets all others. */
@@ -65,7 +64,6 @@ async function providePinnedNode() {
 }
 
 function findNode(isWanted) {
-  const versionOf = (node) => spawnSync(node, ["--version"], { encoding: "utf8" }).stdout?.trim().slice(1);
   return [...findOwnNodes(), process.execPath].find((node) => isWanted(versionOf(node)));
 }
 
