@@ -21,13 +21,21 @@ async function installCommand(prefix) {
   const options = ["--install-links=false", "--ignore-scripts", "--no-fund", "--no-audit", "--loglevel=error"];
   await runStep(
     [...npm, "install", "--global", "--prefix", prefix, ...options, root],
-    "the command could not be installed: see above, then run this again",
+    `the command could not be installed: ${adviseOnFailedLink()}, then run this again`,
   );
   const folder = commandFolder(prefix);
   say(`The command bramble is installed in ${folder}. It runs from ${root}, so keep that folder.`);
   if (isFoundFirst(folder)) return;
   const line = isWindows ? `$env:PATH = "${folder};$env:PATH"` : `export PATH=${quotePath(folder)}:"$PATH"`;
   say(`Your shell does not find it there yet. Type this now, and add it to your shell's profile:\n\n    ${line}`);
+}
+
+/** npm 10 reads a folder's path as a URL. */
+function adviseOnFailedLink() {
+  const sign = /[#%]/.exec(root);
+  return sign === null
+    ? "see above"
+    : `npm 10 misreads the ${sign[0]} in ${root}, so move the clone to a path without it`;
 }
 
 /** The folder of a system-wide Node belongs to root. */

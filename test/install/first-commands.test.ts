@@ -1,7 +1,7 @@
 /** What the first commands on a laptop say when something is in their way. `newcomer.install.test.ts` runs them to the end. */
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
@@ -142,6 +142,15 @@ it("the command goes to ~/.local if npm may not write to its own folder, and oth
     status: 1,
     command: "npm config set prefix ~/.npm-global",
   });
+});
+
+it.each(["C#", "100%"])("a clone in %s, which npm 10 cannot link, is told to move", (folder) => {
+  renameSync(clone, join(home, folder));
+  clone = join(home, folder);
+  write(`${folder}/scripts/checkout/build-checkout.cjs`, "exports.buildProgram = async () => {};");
+  const { status, stderr } = run("install-command.cjs", { env: { npm_config_global_prefix: home } });
+  expect(status).toBe(1);
+  expect(stderr).toContain(`npm 10 misreads the ${folder.at(-1)} in ${clone}, so move the clone to a path without it`);
 });
 
 it("the demo says how to give options that npm has kept for itself", () => {
