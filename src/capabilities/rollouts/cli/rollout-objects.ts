@@ -5,6 +5,7 @@ import { type Event, eventResource } from "../../../api/kinds/event.ts";
 import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodActive, isPodReady } from "../../../api/kinds/pod-state.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { findUnheardBoards } from "../../../api/requests/ending-pods.ts";
 import { readObject } from "../../../api/requests/plain-objects.ts";
@@ -80,9 +81,21 @@ export async function readPodProgress(
     const restIsDone = hasReachedOtherBoards(facts, leftBehind, offline);
     return { pods, offline, steps: [], unready, busy, leftBehind, restIsDone };
   }
-  const steps = markLeftBehind(boardSteps({ ...facts, nodes, status, events }), leftBehind);
+  const steps = withBoardFaults(markLeftBehind(boardSteps({ ...facts, nodes, status, events }), leftBehind), nodes);
   const offline = nodes.filter(facts.isAway).map(({ metadata }) => metadata.name);
   return { pods, offline, steps, unready, busy, leftBehind, restIsDone: isRestDone(steps) };
+}
+
+/** A rollout also goes past a board that is connected but not ready. Its step gets the fault that the board reports. */
+function withBoardFaults(steps: readonly NodeStep[], nodes: readonly Node[]): readonly NodeStep[] {
+  const readiness = new Map(
+    nodes.map(({ metadata, status }) => [metadata.name, findCondition(status.conditions, "Ready")]),
+  );
+  return steps.map((step) => {
+    const ready = readiness.get(step.node);
+    if (step.step !== "owed" || ready?.status !== "False") return step;
+    return { ...step, why: `it is updated when this is mended: ${ready.message ?? "see `bramble status`"}` };
+  });
 }
 
 /** Boards that move to their pins are waited for, unless such a move has failed, which holds the others back. */

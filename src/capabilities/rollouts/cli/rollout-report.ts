@@ -17,11 +17,10 @@ const owedWords = "it is updated when it returns";
 
 /** Formats the boards' progress: a table on the first call (unless all are done), then a line per changed board. */
 export function formatBoardSteps(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {
-  const cells = ({ node, step, why = step === "owed" ? owedWords : "" }: NodeStep) => [
-    node,
-    step === "owed" ? "offline" : step,
-    toOneLine(why, causeLengthMax),
-  ];
+  const cells = ({ node, step, why }: NodeStep) =>
+    step === "owed" && why === undefined
+      ? [node, "offline", owedWords]
+      : [node, step === "owed" ? "not ready" : step, toOneLine(why ?? "", causeLengthMax)];
   if (before === undefined)
     return steps.every(({ step }) => step === "done") ? "" : textTable([["NODE", "STEP", "WHY"], ...steps.map(cells)]);
   const known = new Set(before.map((step) => `${cells(step)}`));

@@ -6,6 +6,7 @@ import {
   web,
 } from "../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
+import { nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import { boardUnreachable } from "../../../api/rules/scheduling/board-taints.ts";
 import { accountTransport } from "../../../apiserver/authorization/account-transport.ts";
@@ -55,6 +56,17 @@ it("shows each board's step, and steers the stages", async () => {
   await rollout("resume");
   expect((await rollout("approve")).out).toBe("daemonset.apps/web: stage rest approved\n");
   expect((await rollout("status")).out).toContain('daemonset "web" rolled out, except on boards that have gone back');
+});
+
+it("does not call a board offline that is connected, and says why it is not ready", async () => {
+  await fleet.create({});
+  const conditions = [{ type: "Ready", status: "False", message: "the container engine does not answer" }];
+  await fleet.small.client.mergePatchStatus(nodeResource, { name: "b2" }, { status: { conditions } });
+  await fleet.setImage("v2");
+  await fleet.small.pass(3_000);
+  expect((await rollout("status --watch=false")).out).toMatch(
+    /b2 +not ready +it is updated when this is mended: the container engine does not answer\n/,
+  );
 });
 
 it("ends with the list of the boards that were left behind", async () => {
