@@ -57,6 +57,19 @@ it.each([
   expect(await up("crashes", 2)).toMatchObject({ code: 1, err: expect.stringContaining("web has failed") });
 });
 
+it.each([
+  ["careful", "the stage all waits for `bramble rollout approve`"],
+  ["misspelt", "the RolloutPolicy misspelt does not exist"],
+])("says once what a person must do before an update with the policy %s goes on", async (policy, words) => {
+  await fleet.setPolicy({ stages: [{ name: "all", approval: true }] });
+  await up("till", 1, "", { "bramble.io/rollout-policy": "careful" });
+  await fleet.small.pass(10_000);
+  const { err } = await up("till", 2, "--wait --wait-timeout 10", { "bramble.io/rollout-policy": policy });
+  expect(err.split("\n").filter((line) => line.includes(words))).toEqual([
+    expect.stringMatching(/^Waiting for web: .*; see `bramble rollout status -n shop daemonset\/web`$/),
+  ]);
+});
+
 it("fails if the update is undone", async () => {
   await fleet.setPolicy({ deadlineSeconds: 3 });
   const labels = { "bramble.io/rollout-policy": "careful" };

@@ -12,8 +12,10 @@ import { readWorkloadState } from "../../../../api/rules/workload-state.ts";
 import { askEveryMs } from "../../../../api/typed-requests.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../../lib/errors.ts";
+import { toOneLine } from "../../../../lib/one-line.ts";
 import { poll } from "../../../../lib/poll.ts";
 import { rollbackWarnings } from "../../../rollouts/contract/annotations.ts";
+import { readRolloutStatus } from "../../../rollouts/contract/history/read-history.ts";
 import { type LeftBehind, summarizeLeftBehind } from "../../../rollouts/contract/left-behind.ts";
 import { annotationItems } from "../../contract/annotations.ts";
 import { fetchLiveObjects } from "../../contract/apply/live-objects.ts";
@@ -149,11 +151,16 @@ export async function waitUntilReady(
   // The first pause lets the fleet replace the pods that failed before this command.
   await io.pause(settleMs);
   let awaitedMs = io.nowMs();
+  const said = new Set<string>();
   const polling = { everyMs: askEveryMs, ...(waitTimeout && { timeoutMs: waitTimeout * 1_000 }) };
   const remaining = await poll(io, polling, async (isLate) => {
     const live = await fetchWorkloads(session, workloads);
     for (const workload of live) requireNoFailure(workload, earlierUndos);
     const starting = await readStartingServices(session, live);
+    for (const line of await listWaitsForPerson(session, live)) {
+      if (!said.has(line)) io.err(line);
+      said.add(line);
+    }
     const awaited = starting.find(({ restIsDone }) => !restIsDone);
     if (awaited !== undefined && isLate())
       throw new UsageError(`${awaited.service} is not ready after ${waitTimeout} s: see \`bramble compose ps\``);
@@ -163,6 +170,18 @@ export async function waitUntilReady(
     );
   });
   for (const { service, excused } of remaining) warnOfRemainingBoards(session, `${service} is not up to date`, excused);
+}
+
+/** Returns a line for each rollout that goes on only when a person acts. */
+async function listWaitsForPerson(session: ObjectSession, live: readonly DataWorkload[]): Promise<readonly string[]> {
+  const describe = async ({ object, service }: DataWorkload) => {
+    const status = await readRolloutStatus(session.request, object);
+    if (status?.message === undefined || (status.approval === undefined && !status.needsAttention)) return [];
+    const target = `-n ${object.metadata.namespace} ${object.kind.toLowerCase()}/${object.metadata.name}`;
+    return `Waiting for ${service}: ${toOneLine(status.message)}; see \`bramble rollout status ${target}\`\n`;
+  };
+  const starting = live.filter(({ object }) => readWorkloadState(object) === "starting");
+  return (await Promise.all(starting.map(describe))).flat();
 }
 
 function requireNoFailure(workload: DataWorkload, earlierUndos: readonly string[]): void {
