@@ -53,8 +53,10 @@ async function findAccessAdvice(error: unknown, args: readonly string[], lists: 
   const [, verb = "", resource, scope = ""] =
     /User ".*" cannot (\w+) resource "(.*?)"(.*)/.exec(messageOf(error)) ?? [];
   if (resource === undefined && !messageOf(error).includes(" is forbidden: ")) return "";
-  if ((await import("./leading-options.ts")).findCommandWord(args) === "dashboard")
-    return "; ask an administrator for a link from Access > Give access in the dashboard";
+  const command = (await import("./leading-options.ts")).findCommandWord(args);
+  if (command === "dashboard") return "; ask an administrator for a link from Access > Give access in the dashboard";
+  if (["access", "telemetry"].includes(command) && args.includes("grant"))
+    return "; ask an administrator of the fleet to run this";
   if (resource === undefined || !scope.includes(" at the cluster scope")) return "";
   const isRead = ["get", "list", "watch"].includes(verb);
   // Commands for devices and data also begin by listing the boards.

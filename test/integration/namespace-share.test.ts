@@ -186,6 +186,15 @@ describe("the commands", () => {
     expect((await bramble(line)).err).toContain("this needs a ClusterRoleBinding to view");
   });
 
+  it.each(["telemetry grant wall", "access grant guest --role view"])(
+    "%s is left to an administrator",
+    async (line) => {
+      expect((await bramble(line)).err).toMatch(
+        /User "ann" cannot .*; ask an administrator of the fleet to run this\n$/,
+      );
+    },
+  );
+
   it("names what the user can do instead of listing boards, or of signing in as an administrator", async () => {
     expect((await bramble("boards list")).err).toContain("`bramble get pods -o wide`");
     expect((await bramble("dashboard")).err).toMatch(/User "ann" cannot .*Access > Give access in the dashboard\n$/);
