@@ -122,6 +122,7 @@ describe("bramble access", { timeout: 90_000 }, () => {
     expect((await voter.bramble("access grant reader --role view -n yard")).err).not.toContain("Warning");
     const { err } = await voter.bramble("access grant first --role edit -n yard");
     const [, remedy = ""] = /can become root on every board.* run: bramble (.*)/.exec(err) ?? [];
+    expect(err).toContain("such as a global Compose service with `ports`");
     await succeed(remedy);
     const second = await voter.bramble("access grant second --role edit -n yard");
     expect(second).toMatchObject({ code: 0, err: expect.not.stringContaining("Warning") });

@@ -84,7 +84,8 @@ async function findPodSecurityWarning(client: ApiClient, namespace: string): Pro
   const { metadata } = await client.get(namespaceResource, { name: namespace });
   if (enforcesPodSecurity(metadata.labels)) return undefined;
   return (
-    `anyone who may create pods in ${namespace} can become root on every board, and so control the whole fleet. To prevent that, run: ` +
+    `anyone who may create pods in ${namespace} can become root on every board, and so control the whole fleet. ` +
+    "The level baseline prevents that, but refuses new pods with host paths or host ports, such as a global Compose service with `ports`. To set it, run: " +
     `bramble label namespace ${namespace} --overwrite pod-security.kubernetes.io/enforce=baseline`
   );
 }
