@@ -135,6 +135,11 @@ it("a renamed Compose service starts after the end of the old one, and keeps its
 });
 
 it("a restore of the fleet goes on with the claims that have moved since the backup", async () => {
+  // A claim that goes during the backup would fail it.
+  await eventually(
+    async () => expect(await lab.kubectl(["get", "namespaces"])).not.toContain("Terminating"),
+    timeoutMs,
+  );
   for (const board of boards) {
     const database = await addDatabase(`shop-${board}`, board);
     databases.push(database);
