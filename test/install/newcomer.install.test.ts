@@ -188,7 +188,7 @@ describe("the other ways to the command", { timeout: 1_800_000 }, () => {
       cat ~/log; node -e '${fetchPage}' "$(grep ^http ~/log)"; cd; sh -c "$(grep '^    ' ~/log)"; kill -TERM -$demo; wait`;
     const printed = await typeOnline(visit);
     expect(printed).toMatch(/<script .*app-\w+\.js/);
-    expect(printed).toMatch(/^sensor +daemonset/m);
+    expect(printed).toMatch(/^pi-30 +Ready .* kiosk:/m);
   });
 
   it("with npm 12, the command of a clone builds the boards' programs once, and makes a fleet", async () => {
