@@ -298,6 +298,7 @@ describe("logs", () => {
       spec: { selector: spec.selector, template: spec.template },
     });
     const [, { name: pod = "" } = {}] = await podsOn(lab, "ticker", boards);
+    await expect.poll(() => shell("b2", `cat /var/log/containers/${pod}_* || true`)).toContain("tick");
     const collected = await shell(
       "b2",
       `cat >/run/collector.conf <<'END'
@@ -306,7 +307,9 @@ template(name="line" type="string" string="%$!metadata!filename% %msg%\\n")
 input(type="imfile" file="/var/log/containers/*.log" tag="pods" addMetadata="on")
 action(type="omfile" file="/run/collected" template="line")
 END
-cd /run; timeout 4 rsyslogd -n -f /run/collector.conf -i /run/collector.pid || true; cat /run/collected /var/log/pods/default_${pod}_*/main/0.log`,
+cd /run; timeout 25 rsyslogd -n -f /run/collector.conf -i /run/collector.pid & collector=$!
+until grep -qs tick /run/collected || ! kill -0 $collector; do sleep 0.2; done
+kill $collector || true; wait; cat /run/collected /var/log/pods/default_${pod}_*/main/0.log`,
     );
     expect(collected).toMatch(
       new RegExp(
