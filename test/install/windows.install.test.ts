@@ -1,4 +1,4 @@
-/** npm's package on Windows' own Node, under Debian 13's Wine: that of Debian 12 cannot run today's Node. */
+/** npm's package on Windows' own Node, under Debian 13's Wine: that of Debian 12 cannot run Node 24. */
 import { spawnSync } from "node:child_process";
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
