@@ -42,6 +42,9 @@ export async function nodeRuntime(
       writeFileSync(join(scratch, name), await readFromTarGz(archive, name), { mode: 0o755 });
     }
     renameSync(join(scratch, "package"), kept);
+  } catch (error) {
+    // Another build may have fetched it meanwhile.
+    if (!existsSync(kept)) throw error;
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
