@@ -6,6 +6,7 @@ import {
   web,
 } from "../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
+import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import { boardUnreachable } from "../../../api/rules/scheduling/board-taints.ts";
@@ -67,6 +68,16 @@ it("does not call a board offline that is connected, and says why it is not read
   expect((await rollout("status --watch=false")).out).toMatch(
     /b2 +not ready +it is updated when this is mended: the container engine does not answer\n/,
   );
+});
+
+it("says once that a board's new pod would be refused", async () => {
+  await fleet.create({});
+  const labels = { "pod-security.kubernetes.io/enforce": "baseline" };
+  await fleet.small.client.mergePatch(namespaceResource, { name: "default" }, { metadata: { labels } });
+  const containers = [{ name: "main", image: "v2", securityContext: { privileged: true } }];
+  await fleet.patch({ spec: { template: { spec: { containers } } } });
+  await fleet.small.pass(3_000);
+  expect((await rollout("status --watch=false")).out).toMatch(/b1 +\w+ +the new pod would be refused: violates/);
 });
 
 it("ends with the list of the boards that were left behind", async () => {

@@ -105,7 +105,9 @@ export function markLeftBehind(steps: readonly NodeStep[], behind: readonly Left
     const marked = { ...step, leftBehind: reason };
     if (step.step === "owed") return marked;
     if (reason === "DidNotWork") return { ...marked, why: describeHindrance({ reason, message: step.why }) };
-    return reason === "LacksValue" || reason === "Refused" ? { ...marked, why: describeHindrance(own) } : marked;
+    // A refusal's message names its own reason.
+    if (reason === "Refused") return { ...marked, why: own.message ?? describeHindrance(own) };
+    return reason === "LacksValue" ? { ...marked, why: describeHindrance(own) } : marked;
   });
 }
 
