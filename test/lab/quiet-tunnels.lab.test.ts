@@ -136,10 +136,11 @@ it("two boards of a site that lose their direct path use a relay, until it is ba
 it("boards that seem to be at two sites find their direct path when they talk", async () => {
   await lab.kubectl(["label", "node", "b7", "bramble.io/site=annex", "--overwrite"]);
   await eventually(async () => expect(await findRelay("b7", "b4")).toBe("b1"));
+  // They may first wait for the end of their earlier session, which takes 205 s.
   await eventually(async () => {
     await connect("b7", "b4");
     expect(await findRelay("b7", "b4")).toBeUndefined();
-  });
+  }, 420_000);
   await eventually(() => connect("b4", "b7"), 20_000);
 });
 

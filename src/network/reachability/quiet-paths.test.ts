@@ -171,6 +171,23 @@ describe("a direct path", () => {
     expect(listFailedPairs(fleet)).toEqual([]);
   });
 
+  it("is found again after a label has parted two neighbours, once their session has ended", () => {
+    const fleet = new SimulatedMesh([{}, { router: 1, site: "a" }, { router: 1, site: "a" }], 1);
+    const [one, other] = [fleet.board(1), fleet.board(2)];
+    function talkFor(minutes: number): string | undefined {
+      for (let round = 0; round < 3 * minutes; round++) {
+        expect(fleet.deliver(one, other)).toBe(true);
+        one.paths.setRelayedUse([other.name]);
+        fleet.pass(20_000);
+      }
+      return fleet.relayOf(one, other);
+    }
+    expect(talkFor(1)).toBeUndefined();
+    fleet.setSite(one, "b");
+    fleet.pass(1_000);
+    expect([talkFor(2), talkFor(3)]).toEqual(["b000", undefined]);
+  });
+
   it("gives way to a relay while it fails, but not because a board is off", () => {
     const fleet = startFleet(8, 0);
     const [caller, apart, dead] = [fleet.board(3), fleet.board(5), fleet.board(6)];

@@ -119,6 +119,12 @@ export class SimulatedMesh {
     return this.meshOf(from).peers.find(({ node }) => node === to.name)?.via;
   }
 
+  setSite({ name }: SimulatedBoard, site: string): void {
+    const { metadata, spec } = this.#nodes.get(name) ?? { metadata: { name } };
+    this.#nodes.set(name, { metadata: { ...metadata, labels: { [siteLabel]: site } }, spec });
+    this.#changeFleet();
+  }
+
   /** Cuts the power, or brings it back. The fleet notices at once. */
   setPower(board: SimulatedBoard, isOn: boolean): void {
     board.isOn = isOn;
