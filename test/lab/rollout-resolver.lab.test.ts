@@ -137,7 +137,7 @@ describe("the boards' only name server", { tags: "long", timeout: 180_000 }, () 
       await apply("1.1.O");
       await expect
         .poll(() => bramble("status").catch(String), soon)
-        .toContain("The update of default/dns waits: its new image cannot be fetched");
+        .toContain("The update of default/home waits: its new image cannot be fetched");
       await bramble("rollout undo -n default deployment/dns");
       await bramble("rollout status deployment/dns");
     });
