@@ -6,6 +6,10 @@ import { reportingMissingNeeds } from "./test/runs/missing-needs.ts";
 import { withOtherSystems } from "./test/runs/other-systems.ts";
 import { type Project, selectFiles } from "./test/runs/selection.ts";
 
+// A command that a test gives to its own board would follow these to the developer's fleet.
+delete process.env["KUBECONFIG"];
+delete process.env["BRAMBLE_KUBECONFIG"];
+
 /** Files that run what boards run do so under the settings of the packaged service. */
 const setupFiles = ["./test/support/as-installed.ts"];
 
