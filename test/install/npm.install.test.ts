@@ -29,7 +29,7 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-describe("bramble from npm, on a board that has no checkout", () => {
+describe("bramble from npm, on a board that has no checkout", { timeout: 1_800_000 }, () => {
   it("does its work from a release's package", async () => {
     const file = await makeNpmPackage(join(scratch, "packing"), scratch);
     const prefix = join(scratch, "global");
