@@ -45,7 +45,7 @@ async function makeArchive(path: string): Promise<void> {
   const node = join(import.meta.dirname, "../../node_modules/node/bin/node");
   await makeDebianArchive(
     path,
-    ["rabbitmq-server", "mosquitto", "mosquitto-clients"],
+    ["rabbitmq-server", "mosquitto", "mosquitto-clients", "libatomic1"],
     [
       'rm -rf "$1"/usr/share/doc "$1"/usr/share/man "$1"/usr/share/locale',
       `mkdir -p "$1/opt" && cp -r ${nodeRed} "$1/opt/node-red" && cp ${node} "$1/usr/local/bin/"`,
