@@ -67,7 +67,7 @@ function findRefusal(
   if (profile !== undefined)
     return {
       reason: "AppArmor",
-      message: `Cannot enforce AppArmor: AppArmor is not enabled on the host, and a container needs the profile ${profile}`,
+      message: `Cannot enforce AppArmor: AppArmor is not enabled on the host, and a container needs the profile ${profile}. Remove the profile from the pod, or switch AppArmor on in the board's kernel, install the package apparmor, and reboot`,
     };
   // A pod that lacks one of Bramble's board resources waits instead of failing: its replacement would be refused too.
   const shortage = findShortages(pod, node, others).find(

@@ -16,7 +16,7 @@ export interface BoardFacts {
   readonly machineId: string;
   readonly systemUuid: string;
   readonly bootId: string;
-  /** Whether the kernel enforces AppArmor profiles. Raspberry Pi OS has that switched off. */
+  /** Whether the engine can apply AppArmor profiles. Raspberry Pi OS has them switched off in its kernel. */
   readonly hasAppArmor: boolean;
   /** IPv4 addresses, starting with that of the default route. Without the interfaces of Bramble and Docker. */
   readonly addresses: readonly string[];

@@ -39,15 +39,23 @@ describe("readBoardFacts", () => {
         "/sys/class/dmi/id/product_name": "10T8S0VN00\n",
         "/sys/class/dmi/id/product_uuid": "4C4C4544-0042-4410\n",
         "/usr/lib/os-release": "NAME=Alpine\nVERSION_ID=3.20\n",
-        "/sys/module/apparmor/parameters/enabled": "Y\n",
       }),
     );
     expect(facts).toMatchObject({
       model: "LENOVO 10T8S0VN00",
       systemUuid: "4c4c4544-0042-4410",
       osImage: "Alpine 3.20",
-      hasAppArmor: true,
     });
+  });
+
+  it.each([
+    { kernel: "Y", programs: ["apparmor_parser"], hasAppArmor: true },
+    { kernel: "Y", programs: [], hasAppArmor: false },
+    { kernel: "N", programs: ["apparmor_parser"], hasAppArmor: false },
+  ])("counts AppArmor only with both its halves: $kernel and $programs", async ({ kernel, programs, hasAppArmor }) => {
+    const files = boardWith({ "/sys/module/apparmor/parameters/enabled": `${kernel}\n` });
+    const facts = await readBoardFacts("/", files, (program) => programs.some((each) => each === program));
+    expect(facts.hasAppArmor).toBe(hasAppArmor);
   });
 
   it("has no model where the firmware holds its maker's placeholders", async () => {

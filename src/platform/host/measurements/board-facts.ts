@@ -1,7 +1,8 @@
-/** Reads a board's hardware and operating system, from the kernel's files alone: no program is run. */
+/** Reads a board's hardware and operating system, from files alone: no program is run. */
 import { readFile, statfs } from "node:fs/promises";
 import { cpus, hostname, networkInterfaces, release, totalmem } from "node:os";
 import type { BoardFacts } from "../../../agent/ports/machine.ts";
+import { isInstalled } from "../run-command.ts";
 
 const goArchitectures: Readonly<Record<string, string>> = { x64: "amd64", arm64: "arm64", arm: "arm", ia32: "386" };
 
@@ -9,11 +10,16 @@ const goArchitectures: Readonly<Record<string, string>> = { x64: "amd64", arm64:
 type ReadText = (path: string) => Promise<string>;
 
 /** Reads the board's hardware and OS facts. Storage is the size of the file system of `dataDir`. */
-export async function readBoardFacts(dataDir: string, read: ReadText = readText): Promise<BoardFacts> {
+export async function readBoardFacts(
+  dataDir: string,
+  read: ReadText = readText,
+  hasProgram: (program: string) => boolean = isInstalled,
+): Promise<BoardFacts> {
   const storage = await statfs(dataDir);
   const machineId = (await readFirstNonEmpty(read, ["/var/lib/dbus/machine-id", "/etc/machine-id"])).toLowerCase();
   const hardwareId = (await readFirstNonEmpty(read, ["/sys/class/dmi/id/product_uuid"])).toLowerCase();
   const model = await readModelName(read);
+  const isAppArmorOn = (await read("/sys/module/apparmor/parameters/enabled")).startsWith("Y");
   return {
     hostname: hostname(),
     arch: goArchitectures[process.arch] ?? process.arch,
@@ -26,7 +32,8 @@ export async function readBoardFacts(dataDir: string, read: ReadText = readText)
     machineId,
     systemUuid: hardwareId || parseSerialNumber(await read("/proc/cpuinfo")) || machineId,
     bootId: (await read("/proc/sys/kernel/random/boot_id")).trim(),
-    hasAppArmor: (await read("/sys/module/apparmor/parameters/enabled")).startsWith("Y"),
+    // Without the parser, Docker runs every container unconfined, and does not say so.
+    hasAppArmor: isAppArmorOn && hasProgram("apparmor_parser"),
     addresses: listIpv4Addresses(await read("/proc/net/route")),
   };
 }
