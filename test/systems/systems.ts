@@ -55,7 +55,7 @@ const fleets: readonly FleetSystems[] = [
       suite: "trixie",
       host: 64,
       architecture: "arm64",
-      packages: ["docker.io", "docker-cli"],
+      packages: ["docker.io", "docker-cli", "apparmor"],
     },
   ],
   [{ ...plain, name: "debian-13-podman", suite: "trixie", host: 23, engine: "podman" }],
