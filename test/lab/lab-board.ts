@@ -99,6 +99,9 @@ export function enterBoard(lab: LabRecord, board: LabBoard, path = searchPath())
   const { engineSocket, bramble } = boardPaths(lab.name, board.name);
   const environment = [
     "--unset=NODE_COMPILE_CACHE",
+    // The board's `bramble` would follow these to the fleet of whoever entered it.
+    "--unset=KUBECONFIG",
+    "--unset=BRAMBLE_KUBECONFIG",
     `DOCKER_HOST=unix://${engineSocket}`,
     `BRAMBLE_DATA_DIR=${bramble}`,
   ];

@@ -67,6 +67,14 @@ describe("a lab", () => {
     expect(rights).not.toContain("sys_time");
   });
 
+  it("gives a typed command no kubeconfig of the developer", async () => {
+    const program = join(import.meta.dirname, "../../scripts/lab");
+    const developer = ["KUBECONFIG=/farm.yaml", "BRAMBLE_KUBECONFIG=/farm.yaml", "OTHER=kept"];
+    const variables = await runCommand(["env", ...developer, program, "--name", name, "exec", "b1", "--", "env"]);
+    expect(variables).toContain("OTHER=kept");
+    expect(variables).not.toContain("farm.yaml");
+  });
+
   it("gives each board the programs of its system", async () => {
     const [nft, engine] = otherSystem === "debian-12" ? ["v1.0.6", "20.10."] : ["v1.1.3", "26.1."];
     expect(await lab.on("b2")(["nft", "--version"])).toContain(nft);
