@@ -7,6 +7,7 @@
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { recordPrefix } from "../../src/capabilities/applications/contract/deleted/deleted-application.ts";
 import { runLongCommand, searchPath } from "../../src/platform/host/run-command.ts";
 import { postgresDirectory } from "../support/postgres-programs.ts";
 import { Owner } from "./dashboard-tasks/owner.ts";
@@ -105,8 +106,10 @@ async function liveThrough(hands: Hands): Promise<void> {
   await hands.deleteWithData("flows");
   expect(await query("TABLE lamps")).toBe("hall\n");
   await hands.deleteWithData("db");
+  // While the trash has an application's data, the fleet keeps a record to bring it back from.
+  const record = expect.stringContaining(`secret/${recordPrefix}`);
   await eventually(async () => {
-    expect((await listObjects()).filter((object) => !objectsBefore.includes(object))).toEqual([]);
+    expect((await listObjects()).filter((object) => !objectsBefore.includes(object))).toEqual([record, record]);
     expect(listOpenAlerts()).toEqual([]);
     expect(await type("bramble status")).not.toMatch(/\b(db|flows)\b/);
   });
