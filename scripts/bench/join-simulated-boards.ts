@@ -5,6 +5,7 @@ import { realpathSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { join } from "node:path";
 import type { Lab } from "../../test/lab/lab.ts";
+import { prepareSource } from "../../test/lab/lab-builds.ts";
 import { readinessOf } from "../../test/lab/lab-fleet.ts";
 import { boardPaths } from "../../test/lab/lab-names.ts";
 import { boardNamed } from "../../test/lab/lab-record.ts";
@@ -30,7 +31,7 @@ export async function joinSimulatedBoards(lab: Lab, count: number, place: string
     directory: await mkdtemp(join(place, "boards-")),
   };
   await using untilReady = new AsyncDisposableStack();
-  const child = fork(join(import.meta.dirname, "boards-process.ts"));
+  const child = fork(join(import.meta.dirname, "boards-process.ts"), { execPath: await prepareSource(order.root) });
   const exited = once(child, "exit");
   untilReady.defer(async () => {
     child.kill("SIGKILL");

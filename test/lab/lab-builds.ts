@@ -47,6 +47,18 @@ export async function makeBuild(revision: string, say: (line: string) => void = 
   return commit;
 }
 
+/**
+ * Lets the source in a build's folder run, and returns the Node for it. An earlier build keeps only the packages that its bundle
+ * needs, and this checkout's may be too new for it.
+ */
+export async function prepareSource(root: string): Promise<string> {
+  if (root.startsWith(buildsDirectory)) {
+    const install = "npm install --include=dev --no-save --ignore-scripts --no-audit --no-fund --prefer-offline";
+    await run("flock", [`${root}.lock`, ...install.split(" ")], { cwd: root });
+  }
+  return join(root, "node_modules/node/bin/node");
+}
+
 /** The text of a file as it was in a commit. */
 export function fileOf(revision: string, path: string): string {
   return execFileSync("git", ["show", `${revision}:${path}`], { cwd: repository, encoding: "utf8" });
