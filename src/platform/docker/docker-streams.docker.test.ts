@@ -301,7 +301,9 @@ describe("a container's log on the engine", () => {
   it("says where a slow follower has missed files", async () => {
     // Each of the eight bursts fills about a file, while the follower reads nothing.
     const bursts = "for i in 1 2 3 4 5 6 7 8; do yes $(printf %01000d $i) | head -n 1000; sleep 0.6; done";
-    const script = `echo first; until [ -e /dev/shm/go ]; do sleep 0.1; done; ${bursts}; : >/dev/shm/done; echo last; sleep 600`;
+    // Docker 20.10 may leave such a follower waiting for the next rotation, so the log goes on.
+    const rest = "for i in $(busybox seq 100); do yes $(printf %01000d 0)last | head -n 400; sleep 1; done";
+    const script = `echo first; until [ -e /dev/shm/go ]; do sleep 0.1; done; ${bursts}; : >/dev/shm/done; ${rest}`;
     const id = await begin(script, { logFileBytesMax: 500_000 });
     const following = { follow: true, tailLines: undefined, sinceMs: undefined, timestamps: false };
     let text = "";
@@ -309,9 +311,10 @@ describe("a container's log on the engine", () => {
       if (text === "")
         await runtime.exec(id, sh(": >/dev/shm/go; until [ -e /dev/shm/done ]; do sleep 0.1; done"), 60_000);
       text += Buffer.from(chunk).toString();
-      if (text.endsWith("last\n")) break;
+      if (text.includes("last\n")) break;
     }
-    expect(text.split("\n").length).toBeLessThan(8_000);
+    expect(text).toContain("last\n");
+    expect(text.slice(0, text.indexOf("last\n")).split("\n").length).toBeLessThan(8_000);
     expect(text.includes(`\n${gapNotice}`)).toBe(true);
   });
 
