@@ -53,3 +53,32 @@ it("lets the members of a StatefulSet have different boards, also if they share 
   expect(ties.onOneBoard(named("data-db-1"))).toEqual(["data-db-1", "log-db-1"]);
   expect(ties.ofOneMoment(named("pages"))).toEqual(["data-db-0", "data-db-1", "log-db-0", "log-db-1", "pages"]);
 });
+
+it("ties the claims of a global service board by board, also while it is stopped", () => {
+  const own = (volume: string, board: string) =>
+    claim(`${volume}.${board}`, { labels: { ...shop.labels, "bramble.io/own-board": board } });
+  const global = (name: string, volume: string) => ({
+    kind: "DaemonSet",
+    metadata: { ...named(name), ...shop },
+    spec: {
+      template: { metadata: { annotations: { "bramble.io/per-board-claims": volume } }, spec: podSpec([volume]) },
+    },
+  });
+  const ties = findClaimTies([
+    global("till", "receipts"),
+    global("db", "rows"),
+    workload("Deployment", "office", ["reports"], shop),
+    ...["b1", "b2"].flatMap((board) => [own("receipts", board), own("rows", board)]),
+  ]);
+  expect(ties.ofOneMoment(named("rows.b1"))).toEqual(["receipts.b1", "rows.b1"]);
+  expect(ties.ofOneMoment(named("reports"))).toEqual(["reports"]);
+  expect(ties.onOneBoard(named("rows.b2"))).toEqual(["rows.b2"]);
+  expect(ties.isUsed(named("rows.b2"))).toBe(true);
+  expect(ties.ofApplication({ ...named("shop"), type: "compose" })).toEqual([
+    "receipts.b1",
+    "receipts.b2",
+    "reports",
+    "rows.b1",
+    "rows.b2",
+  ]);
+});

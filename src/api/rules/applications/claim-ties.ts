@@ -3,6 +3,7 @@
  * (`docs/design/applications.md`). The work grows with the number of objects, not with its square.
  */
 import { isPlainObject } from "../../meta/schema.ts";
+import { namePerBoardClaim, ownBoardOf, perBoardVolumeOf, readPerBoardVolumes } from "../volumes/per-board-claims.ts";
 import { type ApplicationRef, applicationKey, applicationOfWorkload, findGroup } from "./application-ref.ts";
 
 /** A workload, Job, pod, claim or PersistentVolume, typed or plain. Objects of other kinds are ignored. */
@@ -27,7 +28,10 @@ interface Claim {
 export interface ClaimTies {
   /** The claim, and those that must be on its board: one template or pod uses them, or a chain of them does. */
   onOneBoard(claim: Claim): readonly string[];
-  /** The claim, and those whose data must be from the same moment: all claims of the applications that use it. */
+  /**
+   * The claim, and those whose data must be from the same moment: all claims of the applications that use it. Each board's
+   * own claims have a moment of their own.
+   */
   ofOneMoment(claim: Claim): readonly string[];
   /** The claims that the application's templates use, and those that its project or release has made. */
   ofApplication(application: ApplicationRef): readonly string[];
@@ -44,21 +48,27 @@ const podSpecPaths: ReadonlyMap<string, readonly string[]> = new Map([
   ["CronJob", ["jobTemplate", "spec", "template", "spec"]],
 ]);
 
-/** `objects` may be of any namespaces. The claim of an ephemeral volume is tied to none, nor is one of an NFS export. */
+/**
+ * `objects` may be of any namespaces. The claim of an ephemeral volume is tied to none, nor is one of an NFS export. A
+ * board's own claim is tied only to others of that board.
+ */
 export function findClaimTies(objects: Iterable<TyingObject>): ClaimTies {
   const all = [...objects];
   const claims = all.filter(({ kind }) => kind === "PersistentVolumeClaim");
   const exported = new Set(all.flatMap(findClaimOfExport));
-  const ordinals = indexOrdinals(claims);
+  const members = { ordinals: indexOrdinals(claims), boards: indexOwnBoards(claims) };
+  const ownBoards = new Map(claims.map((claim) => [keyOf(claim), ownBoardOf(claim)]));
   const boards = new NameSets();
   const moments = new NameSets();
   const applications = new Map<string, { readonly namespace: string; readonly names: Set<string> }>();
   const used = new Set<string>();
-  const tie = (sets: NameSets, namespace: string, names: Iterable<string>) =>
-    sets.join([...names].map((name) => `${namespace}/${name}`).filter((key) => !exported.has(key)));
+  const tie = (sets: NameSets, namespace: string, names: Iterable<string>) => {
+    const keys = [...names].map((name) => `${namespace}/${name}`).filter((key) => !exported.has(key));
+    for (const group of Map.groupBy(keys, (key) => ownBoards.get(key)).values()) sets.join(group);
+  };
   for (const object of all) {
     const { namespace = "", name = "" } = object.metadata;
-    const uses = listClaimsOfEachPod(object, ordinals);
+    const uses = listClaimsOfEachPod(object, members);
     for (const names of uses) for (const sets of [boards, moments]) tie(sets, namespace, names);
     for (const claim of uses.flat()) used.add(`${namespace}/${claim}`);
     const application = findApplicationRef(object);
@@ -91,16 +101,28 @@ export function mayTieClaims(object: TyingObject): boolean {
   return listNamedClaims(object).length > 0 || listAt(object.spec, "volumeClaimTemplates").length > 0;
 }
 
+/** What the names of claims end in, by `<namespace>/<what precedes that>`. */
+interface Members {
+  readonly ordinals: ReadonlyMap<string, readonly string[]>;
+  readonly boards: ReadonlyMap<string, readonly string[]>;
+}
+
 /** Returns one list for a workload or a pod, and one more for each member of a StatefulSet that has a claim. */
-function listClaimsOfEachPod(object: TyingObject, ordinals: ReadonlyMap<string, readonly string[]>): string[][] {
+function listClaimsOfEachPod(object: TyingObject, { ordinals, boards }: Members): string[][] {
   if (isSpentJob(object)) return [];
   const { namespace = "", name } = object.metadata;
-  const named = listNamedClaims(object);
+  const template = valueAt(object.spec, "template", "metadata");
+  const perBoard = [...readPerBoardVolumes(isPlainObject(template) ? template : undefined).keys()];
+  const named = listNamedClaims(object).filter((claim) => !perBoard.includes(claim));
+  const own = perBoard.flatMap((volume) =>
+    (boards.get(`${namespace}/${volume}`) ?? []).map((board) => namePerBoardClaim(volume, board)),
+  );
   const prefixes = listAt(object.spec, "volumeClaimTemplates").map(
     (template) => `${valueAt(template, "metadata", "name")}-${name}`,
   );
   const members = new Set(prefixes.flatMap((prefix) => ordinals.get(`${namespace}/${prefix}`) ?? []));
-  return [named, ...[...members].map((ordinal) => [...named, ...prefixes.map((prefix) => `${prefix}-${ordinal}`)])];
+  const ofMembers = [...members].map((ordinal) => [...named, ...prefixes.map((prefix) => `${prefix}-${ordinal}`)]);
+  return [[...named, ...own], ...ofMembers];
 }
 
 function listNamedClaims({ kind, spec }: TyingObject): string[] {
@@ -136,6 +158,17 @@ function indexOrdinals(claims: readonly TyingObject[]): ReadonlyMap<string, read
     ordinals.set(prefix, known);
   }
   return ordinals;
+}
+
+/** Lists the boards that have a claim of their own, by its volume: `shop/data` has `b1` for the claim `data.b1`. */
+function indexOwnBoards(claims: readonly TyingObject[]): ReadonlyMap<string, readonly string[]> {
+  const own = claims.filter((claim) => perBoardVolumeOf(claim) !== undefined);
+  const byVolume = Map.groupBy(own, (claim) => `${claim.metadata.namespace ?? ""}/${perBoardVolumeOf(claim)}`);
+  return new Map(byVolume.entries().map(([key, each]) => [key, each.flatMap((claim) => ownBoardOf(claim) ?? [])]));
+}
+
+function keyOf({ metadata }: TyingObject): string {
+  return `${metadata.namespace ?? ""}/${metadata.name}`;
 }
 
 function valueAt(value: unknown, ...path: readonly string[]): unknown {
