@@ -58,6 +58,7 @@ export const firstReleases = {
   LayerDifferences: "0.9.0",
   BoardJobs: "0.9.0",
   BoardSettings: "0.9.0",
+  PerBoardClaims: "0.10.0",
 } as const;
 
 export type FeatureName = keyof typeof firstReleases;

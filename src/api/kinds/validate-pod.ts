@@ -1,6 +1,7 @@
 /** Validates pods and their updates. */
 import { sameJson } from "../../lib/same-json.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
+import { withClaimsForFolders } from "../rules/volumes/former-folders.ts";
 import { type Cause, forbidden } from "../validation/cause.ts";
 import type { Container } from "./container.ts";
 import { validateDeletionCost } from "./pod-deletion-cost.ts";
@@ -36,7 +37,7 @@ function validateSpecUpdate(next: Pod, current: Pod): Cause[] {
     ? ({ spec }: Pod) => withoutNodeSelection(withoutMutableFields(spec))
     : ({ spec }: Pod) => withoutMutableFields(spec);
   causes.push(...validateGatesUpdate(next.spec, current.spec));
-  if (!sameJson(comparable(next), comparable(current))) causes.push(immutableSpec);
+  if (!sameJson(comparable(next), comparable(current)) && !takesOverFolders(next, current)) causes.push(immutableSpec);
   const kept = current.spec.tolerations ?? [];
   const missing = kept.filter(
     (old) => !(next.spec.tolerations ?? []).some((toleration) => isSameToleration(toleration, old)),
@@ -48,6 +49,12 @@ function validateSpecUpdate(next: Pod, current: Pod): Cause[] {
   if (deadline !== undefined && (nextDeadline === undefined || nextDeadline > deadline))
     causes.push(forbidden("spec.activeDeadlineSeconds", "may only be shortened"));
   return causes;
+}
+
+/** Whether the pod only gets its board's claims in place of the folders that have become these claims. */
+function takesOverFolders(next: Pod, { metadata, spec }: Pod): boolean {
+  const volumes = withClaimsForFolders(spec.volumes ?? [], metadata.namespace ?? "", spec.nodeName ?? "");
+  return spec.nodeName !== undefined && sameJson(next.spec, { ...spec, volumes });
 }
 
 function isSameToleration(toleration: object, old: object): boolean {

@@ -23,6 +23,7 @@ import { sitesPart } from "../../capabilities/sites/linux/sites-part.ts";
 import { upgradePart } from "../../capabilities/upgrades/linux/upgrade-part.ts";
 import { claimsPart } from "../../capabilities/volumes/linux/claims-part.ts";
 import { copiesPart } from "../../capabilities/volumes/linux/copies-part.ts";
+import { formerFoldersPart } from "../../capabilities/volumes/linux/former-folders-part.ts";
 import { volumesPart } from "../../capabilities/volumes/linux/volumes-part.ts";
 import type { BoardPart } from "../../platform/board/board-part.ts";
 import { boardCertificatesPart } from "../board/parts/certificates.ts";
@@ -54,6 +55,7 @@ export const podParts: readonly BoardPart[] = [
   claimsPart,
   imagesPart,
   volumesPart,
+  formerFoldersPart,
   backupsPart,
   savedPathsPart,
   bridgesPart,

@@ -1,8 +1,10 @@
 /** Finds the claims that an application uses. */
+
 import { z } from "zod";
 import { apiPath } from "../../api/api-path.ts";
 import { listObjects } from "../../api/requests/plain-objects.ts";
 import { composeProjectLabel } from "../../api/rules/applications/application-ref.ts";
+import { namePerBoardClaim, readPerBoardVolumes } from "../../api/rules/volumes/per-board-claims.ts";
 import { httpStatus, ignoreStatus } from "../../api/send-request.ts";
 import type { KubeApi } from "../link/kube-api.ts";
 import type { WorkloadState } from "../state/fleet-state.ts";
@@ -12,7 +14,8 @@ import { useAnswer } from "./use-answer.tsx";
 
 const serviceLabel = "app.kubernetes.io/name";
 
-const metadataSchema = z.object({ labels: z.record(z.string(), z.string()).optional() }).optional();
+const texts = z.record(z.string(), z.string()).optional();
+const metadataSchema = z.object({ labels: texts, annotations: texts }).optional();
 const templateSchema = z.object({
   metadata: metadataSchema,
   spec: z.object({
@@ -39,7 +42,11 @@ async function readClaimFilter(api: KubeApi, workload: WorkloadState): Promise<(
     ...(project && service ? await listImageVolumeClaims(api, workload.namespace, project, service) : []),
   ];
   const stems = spec.volumeClaimTemplates.map(({ metadata }) => `${metadata.name}-${workload.name}`);
-  return (claim) => named.includes(claim) || stems.includes(/^(.+)-\d+$/.exec(claim)?.[1] ?? "");
+  const prefixes = Array.from(readPerBoardVolumes(template?.metadata).keys(), (name) => namePerBoardClaim(name, ""));
+  return (claim) =>
+    named.includes(claim) ||
+    prefixes.some((prefix) => claim.startsWith(prefix)) ||
+    stems.includes(/^(.+)-\d+$/.exec(claim)?.[1] ?? "");
 }
 
 /** The claims for the `VOLUME`s of a Compose service's image are in no template. They have the service's labels. */

@@ -1,4 +1,5 @@
 /** The references between the objects of a namespace, by which applications are found. */
+
 import { z } from "zod";
 import { type PodTemplateSpec, podTemplateSpecSchema } from "../../kinds/pod-template.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";
@@ -6,6 +7,7 @@ import { isPlainObject } from "../../meta/schema.ts";
 import { specReferences } from "../../pod-references.ts";
 import { matchesLabelSelector } from "../../selectors/label-selector.ts";
 import type { PlainObject } from "../manifests/manifest-object.ts";
+import { perBoardVolumeOf, readPerBoardVolumes } from "../volumes/per-board-claims.ts";
 
 const templatePaths: ReadonlyMap<string, readonly string[]> = new Map([
   ["Pod", []],
@@ -26,22 +28,33 @@ export function findPodTemplate(object: PlainObject): PodTemplateSpec | undefine
   const path = templatePaths.get(object.kind);
   if (path === undefined) return undefined;
   const template = valueAt(object, ...path);
-  const metadata = { labels: valueAt(template, "metadata", "labels") };
+  const metadata = {
+    labels: valueAt(template, "metadata", "labels"),
+    annotations: valueAt(template, "metadata", "annotations"),
+  };
   return podTemplateSpecSchema.parse({ metadata, spec: valueAt(template, "spec") });
 }
 
 /** Returns a test for the ConfigMaps, Secrets and claims that the pods of a workload read. */
-export function matchReadObjects(workload: PlainObject, { spec }: PodTemplateSpec): (object: PlainObject) => boolean {
-  const references = specReferences(spec);
+export function matchReadObjects(
+  workload: PlainObject,
+  { metadata, spec }: PodTemplateSpec,
+): (object: PlainObject) => boolean {
+  const perBoard = readPerBoardVolumes(metadata);
+  const references = specReferences(spec).filter(
+    ({ kind, name }) => kind !== "PersistentVolumeClaim" || !perBoard.has(name),
+  );
   const claimTemplates = z
     .array(z.object({ metadata: z.object({ name: z.string() }) }))
     .safeParse(valueAt(workload, "spec", "volumeClaimTemplates")).data;
   const prefixes = (claimTemplates ?? []).map(({ metadata }) => `${metadata.name}-${workload.metadata.name}-`);
   const isOfReplica = (name: string) =>
     prefixes.some((prefix) => name.startsWith(prefix) && /^\d+$/.test(name.slice(prefix.length)));
-  return ({ kind, metadata: { name = "" } }) =>
-    references.some((each) => each.kind === kind && each.name === name) ||
-    (kind === "PersistentVolumeClaim" && isOfReplica(name));
+  const isMadeForPod = (claim: PlainObject) =>
+    isOfReplica(claim.metadata.name ?? "") || perBoard.has(perBoardVolumeOf(claim) ?? "");
+  return (object) =>
+    references.some(({ kind, name }) => kind === object.kind && name === object.metadata.name) ||
+    (object.kind === "PersistentVolumeClaim" && isMadeForPod(object));
 }
 
 /** Whether a Service, policy or budget selects these pods. One that selects all pods is the namespace's, and does not. */

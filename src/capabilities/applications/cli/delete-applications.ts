@@ -2,6 +2,7 @@
 
 import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { summarizeClaims } from "../../../api/rules/volumes/per-board-claims.ts";
 import { withoutServerWarnings } from "../../../api/typed-requests.ts";
 import type { DeleteApplicationFlags, NamedApplications } from "../../../cli/objects/application-words.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -33,7 +34,7 @@ export async function deleteApplications(named: NamedApplications, flags: Delete
     const data = mayAsk && (await io.ask?.("Move its data to the trash, too?")) ? "trash" : (flags.data ?? "keep");
     await deleteApplication(session, plan, data);
     if (plan.remove.length > 0 || data === "trash") io.out(`application "${name}" deleted\n`);
-    const claims = plan.data.map(({ metadata }) => metadata.name).filter((claim) => !isBoardClaim(claim));
+    const claims = summarizeClaims(plan.data).filter((claim) => !isBoardClaim(claim));
     if (claims.length > 0)
       io.out(
         data === "trash"
@@ -50,7 +51,7 @@ function describePlan({ remove, data, kept, namespace }: DeletionPlan): string {
   const lines = [
     ...remove.map((object) => `goes    ${nameOf(object)}`),
     ...(home ? [`goes    ${home}`] : []),
-    ...data.map((object) => `data    ${nameOf(object)}`),
+    ...summarizeClaims(data).map((claim) => `data    persistentvolumeclaim/${claim}`),
     ...kept.map(({ object, reason }) => `stays   ${nameOf(object)}: ${reason}`),
   ];
   return lines.map((line) => `  ${line}\n`).join("");

@@ -14,11 +14,6 @@ export const projectLabel = composeProjectLabel;
 /** The spec of generated claims. Sizes are not enforced, so the request only has to fit on the smallest SD card. */
 export const composeClaimSpec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "100Mi" } } };
 
-/** The folder on each board that holds the volume `name` of a global service. */
-export function perBoardFolder(namespace: string, name: string): string {
-  return `/var/lib/bramble-compose/${namespace}/${name}`;
-}
-
 /** On a pod: `db=healthy,migrate=completed`. It is scheduled once these pods of its namespace reach those states. */
 export const startsAfterAnnotation = "bramble.io/starts-after";
 /** A Compose service's label. With `fleet`, every pod reaches the service, through one Service of its name. */

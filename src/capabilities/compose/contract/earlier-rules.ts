@@ -4,8 +4,8 @@ import { type DataWorkload, parseWorkloads } from "./workload-data.ts";
 
 /** On a project's workloads and claims: the version of the rules by which its file was converted. 0.6.0 wrote none. */
 export const rulesAnnotation = "bramble.io/compose-rules";
-/** Raise this number in a release that converts the same file to other pods, or to other behaviour. 0.8.0 has 3. */
-export const currentRules = 4;
+/** Raise this number in a release that converts the same file to other pods, or to other behaviour. 0.9.0 has 4. */
+export const currentRules = 5;
 /** The first version under which a value is secret by its origin. */
 export const secretByOriginRules = 3;
 /** The first version that obeys Swarm's templates, balena's labels and `create_host_path`. */

@@ -1,5 +1,6 @@
 /** Finds data that a Compose project's services no longer mount after an apply. The data stays, but is unused. */
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { namePerBoardClaim } from "../../../api/rules/volumes/per-board-claims.ts";
 import { appNameLabel } from "./annotations.ts";
 import { normalizePath, readImageVolumeRecord } from "./image-volumes.ts";
 import { type DataWorkload, isClaimObject, parseWorkloads, readProjectLabel } from "./workload-data.ts";
@@ -31,11 +32,16 @@ export function findAbandonedData({
 }
 
 /** Returns the workload's mounts, keyed by container and path. */
-function mountsByPath({ containers, volumes }: DataWorkload) {
+function mountsByPath({ containers, volumes, perBoard }: DataWorkload) {
   const mounts = containers.flatMap(({ name: container, volumeMounts = [] }) =>
     volumeMounts.map(({ name, mountPath, subPath, readOnly }) => {
       const { persistentVolumeClaim: claim, hostPath } = volumes.find((volume) => volume.name === name) ?? {};
-      const whole = claim === undefined ? hostPath && `${hostPath.path} of its board` : `the claim ${claim.claimName}`;
+      const claims =
+        claim &&
+        (perBoard.has(claim.claimName)
+          ? `the claims ${namePerBoardClaim(claim.claimName, "BOARD")}`
+          : `the claim ${claim.claimName}`);
+      const whole = claims ?? (hostPath && `${hostPath.path} of its board`);
       const place = whole && subPath ? `the folder ${subPath} in ${whole}` : whole;
       return [`${normalizePath(mountPath)} of ${container}`, { place, isWritten: readOnly !== true }] as const;
     }),

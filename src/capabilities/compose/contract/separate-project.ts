@@ -5,15 +5,16 @@
 
 import { projectNameFromKey } from "../../../api/rules/applications/application-ref.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { perBoardVolumeOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { hashName } from "../../../lib/hash-name.ts";
-import { annotationItems, perBoardFolder } from "./annotations.ts";
-import { type DataWorkload, isClaimObject, parseWorkloads, readProjectLabel, withVolumes } from "./workload-data.ts";
+import { type Annotated, annotationItems } from "./annotations.ts";
+import { type DataWorkload, isClaimObject, parseWorkloads, readProjectLabel, renameClaims } from "./workload-data.ts";
 
 /** On a renamed claim: the name that the converter gave it. */
 const convertedNameAnnotation = "bramble.io/compose-claim";
 /** On a claim: the `name:` of its volume, by which other projects share it. */
 export const sharedNameAnnotation = "bramble.io/compose-volume";
-/** On a workload: the claims and folders that it uses as `external`. On a claim: `true` if its volume is `external`. */
+/** On a workload: the claims that it uses as `external`. On a claim: `true` if its volume is `external`. */
 export const externalAnnotation = "bramble.io/compose-external";
 
 export interface SharedVolume {
@@ -123,7 +124,7 @@ interface SeparationContext {
   readonly others: readonly DataWorkload[];
 }
 
-/** Chooses claims and folders that other projects do not use. Call `findProjectConflict` first. */
+/** Chooses claims that other projects do not use. Call `findProjectConflict` first. */
 export function separateProject(project: ProjectObjects, neighbours: Neighbours): Separated {
   const context = buildSeparationContext(project, neighbours);
   const objects = new Map(project.objects.map((object) => [object, object]));
@@ -144,10 +145,10 @@ export function separateProject(project: ProjectObjects, neighbours: Neighbours)
     else objects.set(object, claimWithName(object, chosen, shared));
   }
   for (const workload of parseWorkloads(project.objects)) {
-    const folders = chooseBoardFolders(workload, context);
-    findings.push(...folders.flatMap(({ finding }) => (finding ? { object: workload.object, ...finding } : [])));
-    const places = new Map([...renamed, ...folders.map(({ path, chosen }) => [path, chosen] as const)]);
-    objects.set(workload.object, withRenamedVolumes(workload, places, project));
+    const own = Array.from(workload.perBoard, (name) => choosePerBoardVolume(name, context));
+    findings.push(...own.flatMap(({ finding }) => (finding ? { object: workload.object, ...finding } : [])));
+    const names = new Map([...renamed, ...own.map(({ name, chosen }) => [name, chosen] as const)]);
+    objects.set(workload.object, withRenamedClaims(workload, names, project));
   }
   return { objects, renamed, findings };
 }
@@ -163,15 +164,20 @@ function buildSeparationContext(project: ProjectObjects, { live, earlier, isAdop
   return { project, claims: [...claims.values()], own: running.filter(isOwn), others };
 }
 
-/** Lists the workloads that mount `place`, which is a claim name or a host path. */
-export function workloadsUsing(place: string | undefined, workloads: readonly DataWorkload[]): readonly DataWorkload[] {
-  return workloads.filter((workload) => claimsAndHostPaths(workload).some((each) => each === place));
+/** Whether one of the workloads mounts the claim, on all boards or on the one that it belongs to. */
+export function isClaimUsedBy(claim: PlainObject, workloads: readonly DataWorkload[]): boolean {
+  const volume = perBoardVolumeOf(claim) ?? "";
+  return (
+    workloadsUsing(claim.metadata.name, workloads).length > 0 || workloads.some((each) => each.perBoard.has(volume))
+  );
 }
 
-function claimsAndHostPaths({ volumes }: DataWorkload): readonly string[] {
-  return volumes.flatMap(
-    ({ persistentVolumeClaim, hostPath }) => persistentVolumeClaim?.claimName ?? hostPath?.path ?? [],
-  );
+function workloadsUsing(claim: string | undefined, workloads: readonly DataWorkload[]): readonly DataWorkload[] {
+  return workloads.filter((each) => listClaimNames(each).some((name) => name === claim && !each.perBoard.has(name)));
+}
+
+function listClaimNames({ volumes }: DataWorkload): readonly string[] {
+  return volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
 }
 
 /** Returns the name that the converter gave the claim, before any renaming. */
@@ -233,36 +239,36 @@ function findAccidentalSharing(claim: PlainObject, shared: SharedVolume | undefi
   const isOwn = (readProjectLabel(claim) ?? context.project.key) === context.project.key;
   if (shared !== undefined && (isOwn || shared.isExternal || annotations?.[sharedNameAnnotation] === shared.name))
     return undefined;
-  const [other] = isOwn ? findWorkloadsSharingByAccident(name, context) : workloadsUsing(name, context.others);
+  const [other] = isOwn
+    ? workloadsUsing(name, context.others).filter((each) => sharesByAccident(each, name))
+    : workloadsUsing(name, context.others);
   if (other === undefined) return undefined;
   const text = `this project and ${describeWorkloadOwner(other)} both keep their data in the claim ${name}. To separate them, rename the folder or volume in one of them, and fill its new claim with \`bramble volume save\` and \`bramble volume restore\`. To share it, declare it as external in one`;
   return { type: isOwn ? "lends" : "borrows", text } as const;
 }
 
-function findWorkloadsSharingByAccident(place: string, { others }: SeparationContext): readonly DataWorkload[] {
-  return workloadsUsing(place, others).filter(
-    ({ project, object }) =>
-      project !== undefined && !annotationItems(object.metadata, externalAnnotation).includes(place),
-  );
+function sharesByAccident({ project, object }: DataWorkload, claim: string): boolean {
+  return project !== undefined && !listExternalClaims(object).includes(claim);
 }
 
-/** Chooses the host folders of a global service, which uses a folder on each board instead of a claim. */
-function chooseBoardFolders(workload: DataWorkload, context: SeparationContext) {
-  const { project, own, others } = context;
-  const parent = perBoardFolder(project.namespace, "");
-  const paths = claimsAndHostPaths(workload).filter((path) => path.startsWith(parent) && !isExternal(path, project));
-  return paths.map((path) => {
-    const apart = `${parent}${projectNameFromKey(project.key)}.${path.slice(parent.length)}`;
-    const isUsed = workloadsUsing(path, own).length > 0;
-    const isApart = workloadsUsing(apart, own).length > 0 || (!isUsed && workloadsUsing(path, others).length > 0);
-    const [other] = isApart ? [] : findWorkloadsSharingByAccident(path, context);
-    const text = `this project and ${other && describeWorkloadOwner(other)} both keep their data in ${path} of each board: rename the folder or volume in one of them, and copy its files`;
-    return { path, chosen: isApart ? apart : path, finding: other && ({ type: "borrows", text } as const) };
-  });
+/** Lists the claims that the workload uses as `external`. Release 0.9.0 wrote the path of a global service's folder. */
+export function listExternalClaims({ metadata }: { readonly metadata: Annotated }): readonly string[] {
+  return annotationItems(metadata, externalAnnotation).map((item) => item.slice(item.lastIndexOf("/") + 1));
 }
 
-function isExternal(place: string, { namespace, shared }: ProjectObjects): boolean {
-  return shared.get(place.replace(perBoardFolder(namespace, ""), ""))?.isExternal === true;
+/** Chooses the name of a global service's volume, which has one claim on each board. */
+function choosePerBoardVolume(name: string, { project, claims, own, others }: SeparationContext) {
+  const apart = `${projectNameFromKey(project.key)}.${name}`;
+  const listOwners = (volume: string) =>
+    claims.filter((claim) => perBoardVolumeOf(claim) === volume).flatMap((claim) => readProjectLabel(claim) ?? []);
+  const isOwn = (volume: string) =>
+    own.some((each) => each.perBoard.has(volume)) || listOwners(volume).includes(project.key);
+  const users = others.filter((each) => each.perBoard.has(name));
+  if (project.shared.get(name)?.isExternal === true) return { name, chosen: name };
+  if (isOwn(apart) || (!isOwn(name) && users.length + listOwners(name).length > 0)) return { name, chosen: apart };
+  const other = users.find((each) => sharesByAccident(each, name));
+  const text = `this project and ${other && describeWorkloadOwner(other)} both keep their data in the volume ${name} of each board: rename the folder or volume in one of them, and copy its files`;
+  return { name, chosen: name, finding: other && ({ type: "borrows", text } as const) };
 }
 
 function claimWithName(claim: PlainObject, name: string, shared: SharedVolume | undefined): PlainObject {
@@ -275,23 +281,15 @@ function claimWithName(claim: PlainObject, name: string, shared: SharedVolume | 
   return { ...claim, metadata: { ...claim.metadata, name, annotations } };
 }
 
-function withRenamedVolumes(
+function withRenamedClaims(
   workload: DataWorkload,
-  places: ReadonlyMap<string, string>,
-  project: ProjectObjects,
+  names: ReadonlyMap<string, string>,
+  { shared }: ProjectObjects,
 ): PlainObject {
-  const finalName = (converted: string) => places.get(converted) ?? converted;
-  const volumes = workload.volumes.map((volume) => {
-    const { persistentVolumeClaim: claim, hostPath } = volume;
-    if (claim !== undefined)
-      return { ...volume, persistentVolumeClaim: { ...claim, claimName: finalName(claim.claimName) } };
-    return hostPath === undefined ? volume : { ...volume, hostPath: { ...hostPath, path: finalName(hostPath.path) } };
-  });
-  const isMoved = claimsAndHostPaths(workload).some((place) => finalName(place) !== place);
-  const object = isMoved ? withVolumes(workload.object, volumes) : workload.object;
-  const external = claimsAndHostPaths(workload).filter(
-    (place) => isExternal(place, project) && !place.startsWith("same-board"),
-  );
+  const finalName = (converted: string) => names.get(converted) ?? converted;
+  const claims = listClaimNames(workload);
+  const object = claims.some((name) => finalName(name) !== name) ? renameClaims(workload, finalName) : workload.object;
+  const external = claims.filter((name) => shared.get(name)?.isExternal === true && !name.startsWith("same-board"));
   if (external.length === 0) return object;
   const annotations = { ...object.metadata.annotations, [externalAnnotation]: external.map(finalName).join(",") };
   return { ...object, metadata: { ...object.metadata, annotations } };

@@ -2,6 +2,12 @@
 
 import { z } from "zod";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { readFormerFolder } from "../../../api/rules/volumes/former-folders.ts";
+import {
+  formatPerBoardVolumes,
+  perBoardClaimsAnnotation,
+  readPerBoardVolumes,
+} from "../../../api/rules/volumes/per-board-claims.ts";
 import { isWorkloadActive } from "../../../api/rules/workload-state.ts";
 import { appNameLabel, projectLabel } from "./annotations.ts";
 
@@ -16,7 +22,7 @@ export const workloadKinds: ReadonlyMap<string, string> = new Map([
 const volumeSchema = z.looseObject({
   name: z.string(),
   persistentVolumeClaim: z.looseObject({ claimName: z.string() }).optional(),
-  hostPath: z.looseObject({ path: z.string() }).optional(),
+  hostPath: z.looseObject({ path: z.string(), type: z.string().optional() }).optional(),
 });
 const mountSchema = z.looseObject({
   name: z.string(),
@@ -30,7 +36,9 @@ const containerSchema = z.looseObject({
   volumeMounts: z.array(mountSchema).optional(),
 });
 const podSchema = z.looseObject({ containers: z.array(containerSchema), volumes: z.array(volumeSchema).optional() });
-const workloadSchema = z.looseObject({ spec: z.looseObject({ template: z.looseObject({ spec: podSchema }) }) });
+const metadataSchema = z.looseObject({ annotations: z.record(z.string(), z.string()).optional() });
+const templateSchema = z.looseObject({ metadata: metadataSchema.optional(), spec: podSchema });
+const workloadSchema = z.looseObject({ spec: z.looseObject({ template: templateSchema }) });
 
 export type DataVolume = z.infer<typeof volumeSchema>;
 
@@ -42,6 +50,8 @@ export interface DataWorkload {
   readonly service: string;
   readonly containers: readonly z.infer<typeof containerSchema>[];
   readonly volumes: readonly DataVolume[];
+  /** The claim names among `volumes` that stand for one claim on each board. */
+  readonly perBoard: ReadonlySet<string>;
 }
 
 export function readProjectLabel({ metadata }: PlainObject): string | undefined {
@@ -54,12 +64,19 @@ export function isClaimObject({ kind }: PlainObject): boolean {
 
 export function parseWorkloads(objects: readonly PlainObject[]): readonly DataWorkload[] {
   return objects.flatMap((object) => {
-    const pod = workloadKinds.has(object.kind) ? workloadSchema.safeParse(object).data?.spec.template.spec : undefined;
-    if (pod === undefined) return [];
-    const { name = "", labels } = object.metadata;
+    const template = workloadKinds.has(object.kind) ? workloadSchema.safeParse(object).data?.spec.template : undefined;
+    if (template === undefined) return [];
+    const { name = "", namespace = "", labels } = object.metadata;
     const project = readProjectLabel(object);
     const service = project === undefined ? `${object.kind} ${name}` : (labels?.[appNameLabel] ?? name);
-    return { object, project, service, containers: pod.containers, volumes: pod.volumes ?? [] };
+    const perBoard = new Set(readPerBoardVolumes(template.metadata).keys());
+    const volumes = (template.spec.volumes ?? []).map((volume) => {
+      const claimName = readFormerFolder(volume, namespace);
+      if (claimName === undefined) return volume;
+      perBoard.add(claimName);
+      return { name: volume.name, persistentVolumeClaim: { claimName } };
+    });
+    return { object, project, service, containers: template.spec.containers, volumes, perBoard };
   });
 }
 
@@ -72,7 +89,23 @@ export function readMainService({ containers, service }: DataWorkload): string {
   return containers[0]?.name ?? service;
 }
 
-export function withVolumes(workload: PlainObject, volumes: readonly DataVolume[]): PlainObject {
-  const { spec } = workloadSchema.parse(workload);
-  return { ...workload, spec: { ...spec, template: { ...spec.template, spec: { ...spec.template.spec, volumes } } } };
+/** Returns the workload with other names for its claims. */
+export function renameClaims(
+  { object, volumes, perBoard }: DataWorkload,
+  rename: (claim: string) => string,
+): PlainObject {
+  const { spec } = workloadSchema.parse(object);
+  const renamed = volumes.map((volume) => {
+    const { persistentVolumeClaim: claim } = volume;
+    return claim === undefined
+      ? volume
+      : { ...volume, persistentVolumeClaim: { ...claim, claimName: rename(claim.claimName) } };
+  });
+  const template = { ...spec.template, spec: { ...spec.template.spec, volumes: renamed } };
+  if (perBoard.size > 0) {
+    const sizes = Array.from(readPerBoardVolumes(template.metadata), ([name, size]) => [rename(name), size] as const);
+    const annotations = { ...template.metadata?.annotations, [perBoardClaimsAnnotation]: formatPerBoardVolumes(sizes) };
+    template.metadata = { ...template.metadata, annotations };
+  }
+  return { ...object, spec: { ...spec, template } };
 }

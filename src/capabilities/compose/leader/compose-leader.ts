@@ -1,3 +1,6 @@
+import { nodeResource } from "../../../api/kinds/node.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
@@ -5,16 +8,25 @@ import { formerWritersPlugin } from "./former-writers.ts";
 import { ComposeServices } from "./image-volumes/compose-services.ts";
 import { imageVolumesController } from "./image-volumes/reconcile.ts";
 import { lifecycleController, withLifecycle } from "./lifecycle.ts";
+import { withClaimsInsteadOfFolders } from "./per-board-claims/plan.ts";
+import { perBoardClaimsController } from "./per-board-claims/reconcile.ts";
 import { startsAfterPlugin } from "./starts-after.ts";
 export function composeLeader(context: ControllerContext): ControllerExtension & SchedulerExtension {
   const services = new ComposeServices(context);
   const startsAfter = startsAfterPlugin(context);
   const formerWriters = formerWritersPlugin(context, services);
+  const nodes = context.informers.for(nodeResource);
+  const complete = (pod: Pod) =>
+    withClaimsInsteadOfFolders(withLifecycle(pod, services), nodes.cache.get(boardOfPod(pod) ?? ""));
   return {
-    controllers: [imageVolumesController(context, services), lifecycleController(context, services)],
+    controllers: [
+      imageVolumesController(context, services),
+      perBoardClaimsController(context, services),
+      lifecycleController(context, services),
+    ],
     hooks: {
       podCreator: {
-        createPod: (pod, create, signal) => services.createPod(withLifecycle(pod, services), create, signal),
+        createPod: (pod, create, signal) => services.createPod(complete(pod), create, signal),
       },
     },
     scheduling: {

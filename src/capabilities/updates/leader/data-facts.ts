@@ -1,4 +1,5 @@
 /** Reads from the leader's caches which data a workload and its application write, and which of it the boards can keep before an update. */
+
 import { type FeatureName, lacksFeature, programLacks, programOf } from "../../../api/declared-features.ts";
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
@@ -7,6 +8,7 @@ import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-vol
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { applicationKey, findGroup } from "../../../api/rules/applications/application-ref.ts";
 import { listWrittenData } from "../../../api/rules/one-writer.ts";
+import { readPerBoardVolumes } from "../../../api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { parseVoterOnlyRecord, voterOnlyRecordName } from "../../../api/rules/voter-only.ts";
 import { getTemplate, type Workload } from "../../../api/rules/workload-template.ts";
@@ -61,12 +63,7 @@ export function readDataFacts(informers: SharedInformers, workload: Workload): D
   const beside = listVolumes(others).filter(({ name }) => !own.some((each) => each.name === name));
   const all = [...own, ...beside];
   const isTogether = beside.some(({ volume, isKept }) => isKept && hadDirectory(volume));
-  const paths = [workload, ...others]
-    .flatMap((writer) => listWrittenData(getTemplate(writer)))
-    .flatMap(({ nfs, hostPath }) => {
-      if (nfs !== undefined) return `${nfs.server}:${nfs.path}`;
-      return hostPath === undefined ? [] : `the host path ${hostPath.path}`;
-    });
+  const paths = [workload, ...others].flatMap(listUnkeptPlaces);
   const volumes = all
     .filter(({ volume, isKept }) => isKept && hadDirectory(volume))
     .map((each) => ({
@@ -83,6 +80,16 @@ export function readDataFacts(informers: SharedInformers, workload: Workload): D
       .map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`)
       .sort()[0],
   };
+}
+
+/** An update cannot wait until every board of a fleet has kept its own claims, because some board is always offline. */
+function listUnkeptPlaces(writer: Workload): readonly string[] {
+  const template = getTemplate(writer);
+  const perBoard = readPerBoardVolumes(template.metadata);
+  return listWrittenData(template).flatMap(({ nfs, hostPath, persistentVolumeClaim: claim }) => {
+    if (claim !== undefined) return perBoard.has(claim.claimName) ? `each board's volume ${claim.claimName}` : [];
+    return nfs === undefined ? `the host path ${hostPath?.path}` : `${nfs.server}:${nfs.path}`;
+  });
 }
 
 /** The feature that boards and voters need for the update. */
@@ -111,7 +118,10 @@ function listOtherServices(informers: SharedInformers, workload: Workload): read
 /** Includes the claims that a StatefulSet's present members get from its templates. */
 function listWrittenClaims(informers: SharedInformers, workload: Workload): readonly string[] {
   const written = listWrittenData(getTemplate(workload));
-  const named = written.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+  const perBoard = readPerBoardVolumes(getTemplate(workload).metadata);
+  const named = written
+    .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [])
+    .filter((name) => !perBoard.has(name));
   if (workload.kind !== "StatefulSet") return named;
   const { metadata, spec } = workload;
   const length = Math.min(spec.replicas, informers.for(persistentVolumeClaimResource).cache.size);

@@ -21,7 +21,7 @@ import { computeStrayId, findStrays, type Stray } from "./find-strays.ts";
 import { findProvisionedDirectory } from "./own-directory.ts";
 import { toKnownVolume } from "./positions/start-gate.ts";
 import { trashCleanerPart } from "./trash/collector.ts";
-import type { TrashEntry } from "./trash/plan.ts";
+import { isOrdered, type TrashEntry } from "./trash/plan.ts";
 import { TrashNews, type TrashNewsReport } from "./trash/trash-news.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
 
@@ -241,7 +241,7 @@ export class BoardVolumes {
       (await pathExists(directory)) &&
       [await computeStrayId(node, directory), await this.#computeOwnId(directory)].includes(id);
     if (isInPlace) return directories.initializeVolume(volume, directory, id, undefined);
-    const trashed = directories.trash.entries.find((entry) => entry.id === id);
+    const trashed = directories.trash.entries.find((entry) => isOrdered(entry, id));
     const stray = this.#strays.get(id);
     const found = trashed ?? stray;
     if (found === undefined) throw new Error(`the board has no directory ${id}: see \`bramble volume trash list\``);

@@ -15,6 +15,7 @@ import { assert } from "../../../lib/assert.ts";
 import { formatMegabytes } from "../../../lib/byte-text.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { Feed } from "../../../lib/feed.ts";
+import { isWithin } from "../../../lib/is-within.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import type { Random } from "../../../lib/random.ts";
 import { sameJson } from "../../../lib/same-json.ts";
@@ -26,11 +27,12 @@ import { beginWithAnnotation, emptyStartPrefix } from "../contract/volume-names.
 import { buildVolumeOrigin } from "../contract/volume-origin.ts";
 import type { Trashed, TrashReason } from "../contract/volume-report.ts";
 import type { DiskCalls } from "./disk-calls.ts";
+import { findFormerFolder, takeOverFolder } from "./former-folder.ts";
 import { KnownDisks } from "./known-disks.ts";
 import { findProvisionedDirectory, resolveProvisionedPath } from "./own-directory.ts";
 import { DataPositions } from "./positions/data-positions.ts";
 import { createPositionFiles } from "./positions/position-files.ts";
-import type { TrashEntry } from "./trash/plan.ts";
+import { isOrdered, type TrashEntry } from "./trash/plan.ts";
 import { type RemovalCause, Trash } from "./trash/trash.ts";
 import type { VolumeSpace } from "./trash/volume-space.ts";
 import { markerPrefix, readMarker, readValidMarker, type VolumeMarker } from "./volume-marker.ts";
@@ -92,7 +94,8 @@ export class VolumeDirectories implements DirectoryAccess {
     this.trash = new Trash({
       calls,
       clock,
-      isWanted: (id) => volumes().some(({ metadata }) => metadata.annotations?.[beginWithAnnotation] === id),
+      isWanted: (entry) =>
+        volumes().some(({ metadata }) => isOrdered(entry, metadata.annotations?.[beginWithAnnotation])),
       isHeld: ({ disk, note }) =>
         note.reason === "replaced" && this.#findVolume(join(disk, note.name))?.status.keepsReplacedData === true,
       isOnTrial: async (update) => (await openKeptData?.())?.needsData(update) === true,
@@ -142,7 +145,7 @@ export class VolumeDirectories implements DirectoryAccess {
   /** Initializes the volume from the directory `source`. Without one, keeps its data or creates it empty. Records `id`. */
   initializeVolume(volume: PersistentVolume, directory: string, id: string, source: string | undefined): Promise<void> {
     return this.#turns.run(directory, async () => {
-      if (source !== undefined) await this.positions.expectData(directory, await this.#findPosition(id, source));
+      if (source !== undefined) await this.positions.expectData(directory, await this.#findPosition(source));
       else if (await pathExists(directory)) await this.positions.choose(directory);
       else await this.positions.expectData(directory, undefined);
       if (source === undefined) await this.#createIfMissing(directory);
@@ -269,6 +272,9 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 
   async #readState(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
+    const folder = findFormerFolder(volume, directory);
+    const awaitsData = hadDirectory(volume) || volume.metadata.annotations?.[beginWithAnnotation] !== undefined;
+    if (folder !== undefined) await takeOverFolder(folder, directory, !awaitsData, this.calls);
     await this.disks.requireMounted(dirname(directory));
     await this.#finishOrUndoReplacement(directory);
     const marker = await readMarker(directory);
@@ -283,8 +289,8 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 
   /** The position of a trash entry, of a stray directory, or of the files of a stray copy. */
-  async #findPosition(id: string, source: string): Promise<Position | undefined> {
-    const entry = this.trash.entries.find((each) => each.id === id);
+  async #findPosition(source: string): Promise<Position | undefined> {
+    const entry = this.trash.entries.find(({ path }) => isWithin(source, path));
     if (entry !== undefined) return entry.note.position;
     return this.positions.read(basename(dirname(source)).startsWith(copyPrefix) ? dirname(source) : source);
   }

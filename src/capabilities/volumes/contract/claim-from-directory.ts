@@ -128,13 +128,24 @@ export async function createClaim(
 
 const unknownOrigin: Partial<VolumeOrigin> = {};
 
-/** Creates the claim's volume. It is marked as created, so it never begins empty if the board fails to fill it. */
-async function createVolumeFromDirectory(
+/** Like `createFromDirectory`, for a board that is offline. It carries the order out at its return, before a pod starts. */
+export async function orderFromDirectory(
+  session: RequestSession,
+  { namespace, name }: ClaimName,
+  present: PersistentVolumeClaim | undefined,
+  directory: PlacedDirectory,
+): Promise<void> {
+  const claim = present ?? (await createClaim(session, namespace, name, directory));
+  await createOrderedVolume(session, claim, directory);
+  await annotate(session, claim, { [beginWithAnnotation]: null });
+}
+
+/** Creates the claim's volume, and returns its name. It is marked as created, so it never begins empty if the board fails to fill it. */
+async function createOrderedVolume(
   session: RequestSession,
   claim: PersistentVolumeClaim,
   { id, board, disk, origin }: PlacedDirectory,
-  signal: AbortSignal,
-): Promise<void> {
+): Promise<string> {
   const { name, namespace, uid } = claim.metadata;
   const { volumeName = `pvc-${uid}`, accessModes, storageClassName, resources } = claim.spec;
   const body = {
@@ -166,6 +177,18 @@ async function createVolumeFromDirectory(
     await session.request({ method: "POST", path: collectionPath(persistentVolumeResource, undefined), body });
   else if (known.metadata.annotations?.[beginWithAnnotation] !== id)
     throw new UsageError(`${name} got a volume in the meantime: run this again with --replace`);
+  return volumeName;
+}
+
+async function createVolumeFromDirectory(
+  session: RequestSession,
+  claim: PersistentVolumeClaim,
+  directory: PlacedDirectory,
+  signal: AbortSignal,
+): Promise<void> {
+  const { name, namespace } = claim.metadata;
+  const { id, board } = directory;
+  const volumeName = await createOrderedVolume(session, claim, directory);
   // A claim without a volume may wait for a backup, which would replace the chosen data.
   const seen = readHold(claim);
   if (seen !== undefined && !isReturning(claim))

@@ -3,6 +3,7 @@
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import type { StorageClass } from "../../../api/kinds/storage/storage-class.ts";
+import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { storageClassNamed } from "../../../api/rules/volumes/storage-class-name.ts";
 import { type Cause, invalid } from "../../../api/validation/cause.ts";
 import { parseDurationMs } from "../../../lib/duration-text.ts";
@@ -104,7 +105,7 @@ export function getCopySettings(claim: Annotated, storageClass: Annotated | unde
 
 /**
  * Returns the copy settings that apply to a volume. While its StorageClass is missing, the plan's settings stay in use.
- * A volume without a claim keeps its copies until it is deleted.
+ * A volume without a claim keeps its copies until it is deleted. A board's own claim gets none, because no pod could use one.
  */
 export function effectiveCopySettings(
   volume: PersistentVolume,
@@ -116,9 +117,18 @@ export function effectiveCopySettings(
   const { keepers, intervalMs, mayBeEmpty } = plan ?? { ...noCopies, keepers: [] };
   const present = { ...noCopies, intervalMs, mayBeEmpty, copies: keepers.length, boards: keepers };
   if (claim === undefined) return persistentVolumeReclaimPolicy === "Recycle" ? noCopies : present;
+  if (ownBoardOf(claim) !== undefined && keepers.length === 0) return noCopies;
   const storageClass = storageClassNamed(storageClassName, classes);
   const isClassMissing = storageClass === undefined && storageClassName !== "";
   return getCopySettings(claim, storageClass, isClassMissing ? { ...present, boards: [], ...plan?.asked } : noCopies);
+}
+
+export function warnOfUnusedCopies(claim: Pick<PersistentVolumeClaim, "metadata">): string[] {
+  const board = ownBoardOf(claim);
+  if (board === undefined || getCopySettings(claim, undefined).copies === 0) return [];
+  return [
+    `${copiesAnnotation} makes no copy of a claim that belongs to ${board} alone: protect it with a BackupSchedule`,
+  ];
 }
 
 export function validateCopySettings(object: Annotated): Cause[] {

@@ -27,7 +27,7 @@ export function provisionedVolumeName({ metadata }: PersistentVolumeClaim): stri
 
 /**
  * Builds the PersistentVolume for a claim.
- * `spec.local.path` is relative to the board's volumes directory, or on the disk that the class names.
+ * `spec.local.path` is relative to the board's volumes directory, or in `disk`: by default, where the class says.
  */
 export function buildLocalVolume(
   claim: PersistentVolumeClaim,
@@ -35,10 +35,10 @@ export function buildLocalVolume(
   board: string,
   /** For a clone, the name of the original volume. */
   cloneOf: string | undefined,
+  disk = ownValue(storageClass.parameters, diskParameter),
 ): PersistentVolume {
   const { name, namespace, uid } = claim.metadata;
   const volumeName = provisionedVolumeName(claim);
-  const disk = ownValue(storageClass.parameters, diskParameter);
   const storage = ownValue(claim.spec.resources.requests, "storage");
   return {
     apiVersion: "v1",

@@ -50,6 +50,7 @@ export const createdAnnotation = "bramble.io/created";
 
 /**
  * On PersistentVolumes, by commands: the ID of the directory in the board's trash, or of the stray one, that becomes the volume.
+ * A deleted volume's name stands for its directory, which has no ID until its board has put it into the trash.
  * An ID that begins with `emptyStartPrefix` allows one empty start instead. On Nodes, as `<ID>=<bridge's id>`: the backlog
  * in the trash that an MqttBridge gets.
  */

@@ -6,7 +6,12 @@ import { storageClassResource } from "../../../api/kinds/storage/storage-class.t
 import { localClassName } from "../../../api/rules/volumes/storage-class-name.ts";
 import { localProvisioner } from "../../../api/volume-names.ts";
 import type { ApiPlugin, FirstObject } from "../../../apiserver/api-plugin.ts";
-import { copiedClassName, copiesAnnotation, validateCopySettings } from "../contract/copy-settings.ts";
+import {
+  copiedClassName,
+  copiesAnnotation,
+  validateCopySettings,
+  warnOfUnusedCopies,
+} from "../contract/copy-settings.ts";
 import { trashSpaceSchema } from "../contract/trash-space.ts";
 import { readTrashTimeAnnotation, trashTimeWarnings, validateTrashTime } from "../contract/trash-time.ts";
 import { volumesPath } from "../contract/volume-copy.ts";
@@ -20,7 +25,11 @@ import { warnOfFullTrashOnDeletion } from "./warn-of-full-trash.ts";
 
 export const volumesApiPlugin: ApiPlugin = {
   kindRules: [
-    { resource: persistentVolumeClaimResource, validateSubmitted: validateCopySettings, warnings: trashTimeWarnings },
+    {
+      resource: persistentVolumeClaimResource,
+      validateSubmitted: validateCopySettings,
+      warnings: (claim) => [...trashTimeWarnings(claim), ...warnOfUnusedCopies(claim)],
+    },
     {
       resource: storageClassResource,
       validateSubmitted: (object) => [...validateCopySettings(object), ...validateTrashTime(object)],

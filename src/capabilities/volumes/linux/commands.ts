@@ -5,11 +5,16 @@ import type { CommandSet } from "../../../cli/command-set.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { formatDataLossTable } from "../cli/claim-losses.ts";
 import { addDrainCommand } from "../cli/drain-command.ts";
-import { moveClaimsBeforeRemoval } from "../cli/take-claims-along.ts";
+import { deleteOwnClaims, moveClaimsBeforeRemoval } from "../cli/take-claims-along.ts";
 import type { VolumeActions } from "../cli/volume-actions.ts";
 import { addVolumeCommands, createArchiveTransfer } from "../cli/volume-commands.ts";
 import { warnBeforeDeletingObjects } from "../contract/trash-space.ts";
 import type { ApplicationRecoveries, OtherData } from "../contract/volume-additions.ts";
+
+/** The successor of a stolen board gets its claims too. */
+function keepsClaims(flags: Readonly<Record<string, unknown>>): boolean {
+  return Boolean(flags["leaveClaims"] || flags["stolen"]);
+}
 
 export function volumeCommands(
   otherData: readonly OtherData[],
@@ -31,13 +36,17 @@ export function volumeCommands(
         afterExec: (program) => addVolumeCommands(program, actions, io, otherData, recoveries),
       },
       beforeBoardRemoval: {
-        option: new Option("--leave-claims", "disconnect the board at once, without moving its claims first").default(
-          false,
-        ),
+        option: new Option(
+          "--leave-claims",
+          "disconnect the board at once, and keep its claims for a board of the same name",
+        ).default(false),
         async run({ fleet, board }, flags) {
-          if (!flags["leaveClaims"] && !flags["stolen"])
+          if (!keepsClaims(flags))
             await moveClaimsBeforeRemoval(fleet, board, io, createArchiveTransfer(actions, flags, io), otherData);
         },
+      },
+      async afterBoardRemoval({ fleet, board }, flags) {
+        if (!keepsClaims(flags)) await deleteOwnClaims(fleet, board, io);
       },
       beforeDeletion: warnBeforeDeletingObjects,
       statusSection: formatDataLossTable,

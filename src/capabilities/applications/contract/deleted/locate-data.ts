@@ -1,4 +1,5 @@
 /** Finds a deleted application by its name, and the data of each of its claims. */
+
 import { namespaceResource } from "../../../../api/kinds/namespace.ts";
 import { isNodeReady, type Node, nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
@@ -10,15 +11,18 @@ import { formatTime } from "../../../../api/meta/time.ts";
 import { isBoardClaim } from "../../../../api/rules/applications/board-claim.ts";
 import { listApplications } from "../../../../api/rules/applications/read-applications.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
 import { askEveryMs, find, list, type RequestSession } from "../../../../api/typed-requests.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import { poll } from "../../../../lib/poll.ts";
 import { isClaimObject } from "../../../compose/contract/workload-data.ts";
+import type { PlacedDirectory } from "../../../volumes/contract/claim-from-directory.ts";
 import { isAtLeast } from "../../../volumes/contract/position.ts";
-import { findApplicationOfOrigin } from "../../../volumes/contract/volume-origin.ts";
-import { type Trashed, volumeReportOf } from "../../../volumes/contract/volume-report.ts";
+import { beginWithAnnotation } from "../../../volumes/contract/volume-names.ts";
+import { buildVolumeOrigin, findApplicationOfOrigin } from "../../../volumes/contract/volume-origin.ts";
+import { type LooseDirectory, type Trashed, volumeReportOf } from "../../../volumes/contract/volume-report.ts";
 import {
   type DeletedApplication,
   type FormerVolume,
@@ -99,11 +103,14 @@ async function explainMissingRecord(
   return `the trash has no application ${name}: see \`bramble volume trash list\`, or look for a backup with \`bramble backup list\``;
 }
 
-/** Where a claim's data is. `back`: the claim exists, and has it. `none`: the claim never had any. */
+/**
+ * Where a claim's data is. `back`: the claim exists, and has it. `none`: the claim never had any.
+ * `away`: it is a board's own claim, and that board is offline. */
 export type DataPlace =
   | { readonly type: "back" }
   | { readonly type: "none"; readonly board: string | undefined }
   | { readonly type: "trash"; readonly entry: TrashedOnBoard; readonly present: PersistentVolumeClaim | undefined }
+  | { readonly type: "away"; readonly directory: PlacedDirectory; readonly present: PersistentVolumeClaim | undefined }
   | { readonly type: "retained"; readonly volume: PersistentVolume }
   | { readonly type: "missing"; readonly why: string; readonly waitMs: number };
 
@@ -174,7 +181,13 @@ function locate({ metadata }: PlainObject, { namespace, volumes }: DeletedApplic
   }
   const entry = own.find(({ isCopy }) => isCopy !== true);
   if (entry?.isOnline === true) return { type: "trash", entry, present };
-  if (hasDataOf(volumeOfClaim(present, findVolume), former)) return { type: "back" };
+  const presentVolume = volumeOfClaim(present, findVolume);
+  if (hasDataOf(presentVolume, former)) return { type: "back" };
+  const board = ownBoardOf({ metadata });
+  const directory = entry ?? (volume && describeDirectory(volume));
+  if (board !== undefined && !isOnline && !former.hadDirectory) return unused;
+  if (board !== undefined && !isOnline && directory !== undefined && presentVolume === undefined)
+    return { type: "away", directory: { ...directory, id: former.name, board }, present };
   if (entry !== undefined || (volume !== undefined && !isOnline))
     return missing(`is on ${entry?.board ?? former.board}, which is offline${hint}`);
   if (volume !== undefined) return missing(`has not reached the trash of ${former.board} yet`, deletionMsMax);
@@ -186,8 +199,16 @@ function locate({ metadata }: PlainObject, { namespace, volumes }: DeletedApplic
   return missing(`has left the trash of ${remover.metadata.name} early, because its disk needed the space${hint}`);
 }
 
+/** The directory of a deleted volume, which its board has not put into the trash yet. */
+function describeDirectory(volume: PersistentVolume): Omit<LooseDirectory, "id"> {
+  const path = volume.spec.local?.path ?? "";
+  const disk = path.startsWith("/") ? path.slice(0, path.lastIndexOf("/")) : undefined;
+  return { name: volume.metadata.name, disk, origin: buildVolumeOrigin(volume) };
+}
+
 /** Whether a person, a backup or an interrupted run of this restore has given the volume that data already. */
-function hasDataOf(volume: PersistentVolume | undefined, { position }: FormerVolume): boolean {
+function hasDataOf(volume: PersistentVolume | undefined, { name, position }: FormerVolume): boolean {
+  if (volume?.metadata.annotations?.[beginWithAnnotation] === name) return true;
   const present = volume?.status.position;
   return position !== undefined && (present?.lineage === position.lineage || isAtLeast(present, position));
 }

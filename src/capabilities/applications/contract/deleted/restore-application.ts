@@ -7,10 +7,12 @@ import { formatTime } from "../../../../api/meta/time.ts";
 import { deleteObject, findObject, mergePatch, readObject } from "../../../../api/requests/plain-objects.ts";
 import { isBoardClaim } from "../../../../api/rules/applications/board-claim.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { patch, type RequestSession } from "../../../../api/typed-requests.ts";
 import { selectedNodeAnnotation } from "../../../../api/volume-names.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import { findSavedClaim } from "../../../backups/contract/backup-catalogue.ts";
+import { orderFromDirectory } from "../../../volumes/contract/claim-from-directory.ts";
 import { prepareReturn } from "../../../volumes/contract/return-directories.ts";
 import { isBoundAnnotation } from "../../../volumes/contract/volume-origin.ts";
 import { readFleetBackups } from "../fleet-backups.ts";
@@ -32,7 +34,10 @@ interface RestoreOptions {
   readonly force: boolean;
 }
 
-/** Changes nothing. Throws `UsageError` unless the data of all claims is there. */
+/**
+ * Changes nothing. Throws `UsageError` unless the data of all claims is there. One board's own data is no obstacle for the
+ * other boards, so its absence is only a question.
+ */
 export async function prepareApplicationRestore(
   session: RequestSession,
   record: StoredRecord,
@@ -41,7 +46,15 @@ export async function prepareApplicationRestore(
   const { secret, deleted } = record;
   const { name, namespace, home } = deleted;
   const claims = await locateData(session, deleted);
-  await requireAllData(session, deleted, claims);
+  const lacking = claims.filter(
+    ({ manifest, place }) => place.type === "missing" && ownBoardOf(manifest) !== undefined,
+  );
+  await requireAllData(
+    session,
+    deleted,
+    claims.filter((claim) => !lacking.includes(claim)),
+  );
+  const away = claims.flatMap(({ name, place }) => (place.type === "away" ? { name, ...place } : []));
   const trashed = claims.flatMap(({ name, place }) =>
     place.type === "trash" ? { namespace, name, directory: place.entry, present: place.present } : [],
   );
@@ -49,7 +62,9 @@ export async function prepareApplicationRestore(
   const returning = await prepareReturn(session, application, trashed, options);
   const replaced = returning.replaced.filter((claim) => !isBoardClaim(claim));
   const presentHome = await findObject(session.request, pathOfObject(home));
-  const questions: string[] = [];
+  const questions = (await describeMissing(session, namespace, lacking)).map(
+    (line) => `${line} Its board goes on without that data.`,
+  );
   if (replaced.length > 0)
     questions.push(
       `${name} was applied again, and has new data in ${replaced.join(", ")}. Its pods stop, and that data goes to the trash.`,
@@ -64,13 +79,20 @@ export async function prepareApplicationRestore(
     await writeRecord(session, secret, begun);
     if (await createIfMissing(session, home)) await noteNewNamespace(session, secret, begun);
     for (const claim of claims) await createClaimWithoutTrash(session, claim);
+    for (const { name, present, directory } of away)
+      await orderFromDirectory(session, { namespace, name }, present, directory);
     await returning.run();
     const result = await restoreObjects(session, deleted, options);
-    await deleteObject(session.request, secret);
+    // With the record, a second run brings the data of a board that has returned meanwhile.
+    if (lacking.length === 0) await deleteObject(session.request, secret);
     return result;
   };
   const stolen = await listStolenValues(session, record);
-  return { questions, warnings: [...returning.warnings, ...stolen], run };
+  const late = Array.from(
+    new Set(away.map(({ directory }) => directory.board)),
+    (board) => `${board} is offline. It gets its data back when it returns, before its pods start.`,
+  );
+  return { questions, warnings: [...returning.warnings, ...late, ...stolen], run };
 }
 
 /** A second attempt then knows that the namespace has no other users. */
@@ -106,21 +128,30 @@ async function requireAllData(
   { name, namespace }: DeletedApplication,
   claims: readonly LocatedClaim[],
 ): Promise<void> {
+  const lines = await describeMissing(session, namespace, claims);
+  if (lines.length === 0) return;
+  const ids = claims.flatMap(({ name, place }) => (place.type === "trash" ? `${place.entry.id} for ${name}` : []));
+  const rest =
+    ids.length > 0 ? ` To take only the rest, run \`bramble volume trash restore ID\` with ${ids.join(", ")}.` : "";
+  throw new UsageError(`${name} is not restored, because a part of its data is missing. ${lines.join(" ")}${rest}`);
+}
+
+async function describeMissing(
+  session: RequestSession,
+  namespace: string,
+  claims: readonly LocatedClaim[],
+): Promise<string[]> {
   const missing = claims.flatMap((claim) =>
     claim.place.type === "missing" ? { ...claim.place, claim: claim.name } : [],
   );
-  if (missing.length === 0) return;
+  if (missing.length === 0) return [];
   const { backups, problems } = await readFleetBackups(session);
-  const lines = missing.map(({ claim, why }) => {
+  return missing.map(({ claim, why }) => {
     const { backup } = backups.find((each) => findSavedClaim(each.backup, `${namespace}/${claim}`)) ?? {};
     const saved = backup && `the backup ${backup.id} of ${formatTime(backup.timeMs)} has it`;
     const command = backup && `: \`bramble backup restore claim ${claim} -n ${namespace} --backup ${backup.id}\``;
     return `The claim ${claim} ${why}, and ${saved ?? problems[0] ?? "no backup has it"}${command ?? ""}.`;
   });
-  const ids = claims.flatMap(({ name, place }) => (place.type === "trash" ? `${place.entry.id} for ${name}` : []));
-  const rest =
-    ids.length > 0 ? ` To take only the rest, run \`bramble volume trash restore ID\` with ${ids.join(", ")}.` : "";
-  throw new UsageError(`${name} is not restored, because a part of its data is missing. ${lines.join(" ")}${rest}`);
 }
 
 /** Creates a claim that has had no data, or whose volume was retained. */

@@ -6,7 +6,7 @@ import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import { nameApplication } from "../../../../api/rules/applications/application-name.ts";
-import { findPodTemplate } from "../../../../api/rules/applications/object-uses.ts";
+import { findPodTemplate, matchReadObjects } from "../../../../api/rules/applications/object-uses.ts";
 import { listApplications } from "../../../../api/rules/applications/read-applications.ts";
 import { readClaimTies } from "../../../../api/rules/applications/read-claim-ties.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
@@ -57,9 +57,9 @@ function boardOf({ metadata }: PersistentVolume): string | undefined {
   return metadata.labels?.[boardLabel];
 }
 
-function usesAnyClaim(workload: PlainObject, names: readonly string[]): boolean {
-  const { volumes = [] } = findPodTemplate(workload)?.spec ?? {};
-  return volumes.some(({ persistentVolumeClaim }) => names.includes(persistentVolumeClaim?.claimName ?? ""));
+function usesAnyClaim(workload: PlainObject, claims: readonly PlacedClaim[]): boolean {
+  const template = findPodTemplate(workload);
+  return template !== undefined && claims.map(({ claim }) => claim).some(matchReadObjects(workload, template));
 }
 
 async function findInNamespace(
@@ -88,8 +88,7 @@ async function findInNamespace(
     const own = pods.filter((pod) => claimsOfPod(pod).some(({ name }) => names.includes(name)));
     const mounted = own.flatMap(writableHostPaths).filter(({ board }) => board === first.board);
     // A stopped application has no pods, nor has a board that was removed.
-    const lostNames = [first, ...rest].map(({ claim }) => claim.metadata.name);
-    const workloads = users.flatMap((each) => each.workloads).filter((each) => usesAnyClaim(each, lostNames));
+    const workloads = users.flatMap((each) => each.workloads).filter((each) => usesAnyClaim(each, [first, ...rest]));
     const title = users.map(({ name }) => nameApplication({ namespace, name })).join(" and ");
     const lost: LostApplication = {
       namespace,

@@ -1,4 +1,5 @@
 /** Lets all applications of a lost board go on elsewhere, for `bramble volume promote --board` and for the dashboard. */
+
 import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
@@ -6,6 +7,7 @@ import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import {
   askEveryMs,
   describeBoardFault,
@@ -112,6 +114,8 @@ async function chooseSource(
   context: RecoveryContext,
   readBackups: () => Promise<FleetBackups>,
 ): Promise<DataSource | string> {
+  if (ownBoardOf(application.claims[0].claim) !== undefined)
+    return chooseOwnSource(session, application, context, readBackups);
   const copies = await prepareFromCopies(session, application, context).catch(messageOf);
   if (typeof copies !== "string") return copies;
   try {
@@ -119,6 +123,25 @@ async function chooseSource(
     return { ...backup, text: `${backup.text}. Not from copies, because ${copies}` };
   } catch (thrown) {
     return `${copies}; ${messageOf(thrown)}`;
+  }
+}
+
+/** A board's own data has no copies, and goes on only on a board of the same name. */
+async function chooseOwnSource(
+  session: RequestSession,
+  application: LostApplication,
+  context: RecoveryContext,
+  readBackups: () => Promise<FleetBackups>,
+): Promise<DataSource | string> {
+  const { namespace, claims } = application;
+  const [{ board }] = claims;
+  if (!context.nodes.some((node) => node.metadata.name === board && isNodeReady(node)))
+    return `each board has its own data, so this waits for a new ${board}. Run this command again once that has joined`;
+  try {
+    return await prepareFromBackup(session, application, await readBackups(), { ...context, to: board });
+  } catch (thrown) {
+    const commands = claims.map(({ claim }) => `\`bramble volume start-empty ${claim.metadata.name} -n ${namespace}\``);
+    return `${messageOf(thrown)}. To start without the data: ${commands.join(", ")}`;
   }
 }
 

@@ -4,6 +4,7 @@ import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-
 import { projectNameFromKey } from "../../../../api/rules/applications/application-ref.ts";
 import { isBoardClaim } from "../../../../api/rules/applications/board-claim.ts";
 import { planPrune } from "../../../../api/rules/manifests/plan-prune.ts";
+import { ownBoardOf, perBoardVolumeOf, summarizeClaims } from "../../../../api/rules/volumes/per-board-claims.ts";
 import type { CliActions } from "../../../../cli/cli-actions.ts";
 import { deleteObjects } from "../../../../cli/objects/delete-command.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
@@ -16,7 +17,7 @@ import { ignoreForbidden, listKind } from "../../contract/apply/live-objects.ts"
 import { readRules } from "../../contract/earlier-rules.ts";
 import { readImageVolumeRecord } from "../../contract/image-volumes.ts";
 import { projectKinds } from "../../contract/is-compose.ts";
-import { externalAnnotation, readConvertedName, workloadsUsing } from "../../contract/separate-project.ts";
+import { externalAnnotation, isClaimUsedBy, readConvertedName } from "../../contract/separate-project.ts";
 import { type DataWorkload, isClaimObject, parseWorkloads, workloadKinds } from "../../contract/workload-data.ts";
 import type { ComposeActions } from "../compose-options.ts";
 import { findKeptSecret } from "../keep-project.ts";
@@ -51,7 +52,7 @@ export async function removeProject(
   if (isWhole) others.push(...(await findKeptSecret(session, project)));
   const claims = project.objects
     .filter(isClaimObject)
-    .filter((claim) => isOfService(claim) || isUsedBy(claim, workloads));
+    .filter((claim) => isOfService(claim) || isClaimUsedBy(claim, workloads));
   if (workloads.length + others.length + claims.length === 0) {
     session.io.err(`Warning: the fleet has no project ${project.name}: see \`bramble compose ls --all\`\n`);
     return;
@@ -84,9 +85,9 @@ export async function removeProject(
   // The pods keep their names, files and isolation until they have ended.
   await waitUntilEnded(session, workloads, dryRun ? [] : pods, flags);
   await remove([...others, ...volumes]);
-  const kept = claims
-    .filter((claim) => !volumes.includes(claim) && !isBoardClaim(claim.metadata.name))
-    .map(({ metadata }) => metadata.name);
+  const kept = summarizeClaims(
+    claims.filter((claim) => !volumes.includes(claim) && !isBoardClaim(claim.metadata.name)),
+  );
   if (kept.length > 0) session.io.out(`The data stays in these claims of ${project.namespace}: ${kept.join(", ")}\n`);
   if (isWhole && !dryRun && volumes.length > 0)
     session.io.out(`${describeWayBack({ name: projectNameFromKey(project.key), namespace: project.namespace })}\n`);
@@ -113,10 +114,6 @@ function isDeviceOf(device: PlainObject, namespace: string): boolean {
   return deviceResource.schema.parse(device).spec.namespaces.includes(namespace);
 }
 
-function isUsedBy({ metadata }: PlainObject, workloads: readonly DataWorkload[]): boolean {
-  return workloadsUsing(metadata.name, workloads).length > 0;
-}
-
 interface Removal {
   readonly claims: readonly PlainObject[];
   readonly workloads: readonly DataWorkload[];
@@ -133,13 +130,19 @@ async function chooseVolumes(
   const staying = parseWorkloads(lists.flat()).filter(
     ({ object }) => !workloads.some((each) => each.object.metadata.uid === object.metadata.uid),
   );
-  const unused = claims.filter((claim) => !isUsedBy(claim, staying) && !readConvertedName(claim).startsWith("folder-"));
+  const unused = claims.filter((claim) => !isClaimUsedBy(claim, staying) && !isFolder(claim));
   // Release 0.6.0 did not record on a claim whether its volume is external. Only the file has that.
-  const isUnknown = (claim: PlainObject) => readRules(claim) === 1 && readImageVolumeRecord(claim) === undefined;
+  const isUnknown = (claim: PlainObject) =>
+    readRules(claim) === 1 && (readImageVolumeRecord(claim) ?? ownBoardOf(claim)) === undefined;
   const own = unused.some(isUnknown) ? await listOwn() : [];
   return unused.filter((claim) =>
     isUnknown(claim) ? own.includes(readConvertedName(claim)) : !claim.metadata.annotations?.[externalAnnotation],
   );
+}
+
+/** Whether the claim stands for a folder of the project. The volume of a global service may have the project's name in front. */
+function isFolder(claim: PlainObject): boolean {
+  return /(^|\.)folder-/.test(perBoardVolumeOf(claim) ?? readConvertedName(claim));
 }
 
 /** Lists the claims that the project's Compose file has, except external ones. Without that file, it lists none. */

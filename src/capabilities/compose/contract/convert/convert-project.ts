@@ -12,7 +12,7 @@ import { Conversion, type ConvertedObject, type ConvertOptions, omitIfEmpty, toK
 import { type DraftPod, groupServicesIntoPods } from "./draft-pod.ts";
 import { addFixedAddresses } from "./fixed-addresses.ts";
 import { publishOnFleetNetwork, refuseOtherNetworks } from "./fleet-network.ts";
-import { warnOfWrittenHostPaths } from "./mounts.ts";
+import { warnOfDividedVolumes, warnOfWrittenHostPaths } from "./mounts.ts";
 import { addDnsNames } from "./network.ts";
 import { addNetworkPolicies } from "./network-policies.ts";
 import { placementFields, placePods } from "./placement.ts";
@@ -72,6 +72,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     pod.namesBoardsOwn = ports.some(({ address }) => address !== undefined);
     return { pod, ports, containers: pod.services.map((service) => convertContainer(service, pod, conversion)) };
   });
+  warnOfDividedVolumes(pods, conversion);
   addNetworkPolicies(drafts, conversion);
   const placements = placePods(pods, conversion);
   const fieldsByPod = new Map<DraftPod, PodFields>();

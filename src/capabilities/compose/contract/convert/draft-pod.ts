@@ -1,4 +1,5 @@
 /** A pod under construction: one service, and the services that share its network. */
+import { formatPerBoardVolumes, perBoardClaimsAnnotation } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { networkAnnotation } from "../annotations.ts";
 import type { ContainerLifecycle } from "../lifecycle.ts";
 import type { Value } from "../value.ts";
@@ -13,6 +14,8 @@ export class DraftPod {
   readonly annotations = new Map<string, string>();
   readonly volumes = new Map<string, Fields>();
   readonly claims = new Set<string>();
+  /** The volumes of which each board has its own, each with the size that the file gives it. */
+  readonly perBoardClaims = new Map<string, string | undefined>();
   /** Host paths that hold data, each with the mount that names it. */
   readonly dataPaths = new Map<string, Value>();
   /** The contents of the pod's ConfigMaps and Secrets. When they change, the pod must be replaced. */
@@ -77,6 +80,12 @@ export class DraftPod {
 
   addClaim(claimName: string): string {
     this.claims.add(claimName);
+    return this.addVolume(claimName, { persistentVolumeClaim: { claimName } });
+  }
+
+  addPerBoardClaim(claimName: string, size?: string): string {
+    this.perBoardClaims.set(claimName, size);
+    this.annotations.set(perBoardClaimsAnnotation, formatPerBoardVolumes(this.perBoardClaims));
     return this.addVolume(claimName, { persistentVolumeClaim: { claimName } });
   }
 

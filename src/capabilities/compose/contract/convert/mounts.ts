@@ -1,11 +1,11 @@
 /** A service's mounts: named volumes, bind mounts and memory. */
+import { namePerBoardClaim } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { assert } from "../../../../lib/assert.ts";
 import { isWithin } from "../../../../lib/is-within.ts";
 import {
   composeClaimSpec,
   copyAnnotation,
   fillAnnotation,
-  perBoardFolder,
   requiredPathsAnnotation,
   sizeLabel,
 } from "../annotations.ts";
@@ -120,7 +120,17 @@ function convertVolumeMount(mount: Mount, owner: Value): Fields {
   if (elsewhere !== undefined) return { ...elsewhere, subPath };
   const claim = external ?? toKubernetesName(source ?? `${owner.key}${mountPath}`);
   if (external !== undefined) conversion.shared.set(claim, { name: claim, isExternal: true });
-  if (pod.isGlobal) return { ...mountPerBoardFolder(mount, claim), subPath };
+  const name = pod.isGlobal ? pod.addPerBoardClaim(claim, readClaimSize(declared)) : pod.addClaim(claim);
+  if (copies) pod.addToAnnotation(fillAnnotation, name);
+  if (external !== undefined)
+    conversion.note(
+      declared,
+      `${source} is the claim ${showClaim(claim, pod)} of this namespace, which begins empty, and not Docker's external volume: fill it with \`bramble volume restore\``,
+    );
+  if (source !== undefined)
+    warnOfUnusedDockerVolume(declared, showClaim(claim, pod, conversion.options.board), conversion);
+  // The leader creates each board's claim with that board's pod.
+  if (pod.isGlobal) return { name, mountPath, subPath, readOnly };
   if (source === undefined && pod.replicas > 1)
     conversion.note(
       value,
@@ -137,15 +147,25 @@ function convertVolumeMount(mount: Mount, owner: Value): Fields {
   }
   const origin = source === undefined ? `${mountPath} of ${owner.key}` : `the volume ${source}`;
   addClaim(claim, origin, declared, conversion, readClaimSize(declared));
-  if (external !== undefined)
-    conversion.note(
-      declared,
-      `${source} is the claim ${claim} of this namespace, which begins empty, and not Docker's external volume: fill it with \`bramble volume restore\``,
-    );
-  if (source !== undefined) warnOfUnusedDockerVolume(declared, claim, conversion);
-  const name = pod.addClaim(claim);
-  if (copies) pod.addToAnnotation(fillAnnotation, name);
   return { name, mountPath, subPath, readOnly };
+}
+
+/** The name by which a person finds the pod's claim. */
+function showClaim(claim: string, { isGlobal }: DraftPod, board = "BOARD"): string {
+  return isGlobal ? namePerBoardClaim(claim, board) : claim;
+}
+
+/** Warns of a volume that cannot be shared as written: a global service has one on each board, and any other has one in all. */
+export function warnOfDividedVolumes(pods: readonly DraftPod[], conversion: Conversion): void {
+  for (const pod of pods.filter(({ isGlobal }) => !isGlobal))
+    for (const claim of pod.claims) {
+      const global = pods.find((other) => other.perBoardClaims.has(claim));
+      if (global !== undefined)
+        conversion.note(
+          pod.main,
+          `${pod.main.key} does not see what ${global.main.key} writes to ${claim}, because each board has its own for that global service: make both global, or neither`,
+        );
+    }
 }
 
 /** Converts a volume whose `driver_opts` make it a bind mount, a tmpfs or an NFS mount. */
@@ -216,14 +236,6 @@ function readClaimSize(declared: Value): string | undefined {
   if (size !== undefined && !/^[1-9]\d{0,9}[MGT]i?$/.test(size.text()))
     throw size.error(`${sizeLabel} is ${size.quotedText()}: write a size such as 500Mi or 5Gi`);
   return size?.text();
-}
-
-/** Uses a folder on each board, because a claim is on one board and a global service runs on all. */
-function mountPerBoardFolder({ value, mountPath, readOnly, pod, conversion }: Mount, name: string): Fields {
-  const path = perBoardFolder(conversion.namespace, name);
-  if (!readOnly) conversion.writtenPaths.set(path, value);
-  conversion.note(value, `each board has its own ${mountPath}, in ${path}, which belongs to root at first`);
-  return { name: pod.addVolume(name, { hostPath: { path, type: "DirectoryOrCreate" } }), mountPath, readOnly };
 }
 
 function convertBindMount(mount: Mount, written: string): Fields {
@@ -372,7 +384,7 @@ function mountProjectFolder(mount: Mount, source: string, shown: string): Fields
     const top = subPath === undefined ? source : source.slice(0, -subPath.length - 1);
     conversion.note(
       value,
-      `${shown} has more than 1 MB or 500 files, so it is not sent. To fill its claim: ${restoreCommand(top, claim, conversion.namespace)}`,
+      `${shown} has more than 1 MB or 500 files, so it is not sent. To fill its claim: ${restoreCommand(top, showClaim(claim, pod), conversion.namespace)}`,
     );
   } else if (volume.files.length > 0) {
     const name = addFileVolume({ ...volume, below: subPath, isCopied: true }, value, pod, conversion);
@@ -413,7 +425,8 @@ function mountDataFolder(mount: Mount, shown: string, kind: "folder" | "file" = 
   const { value, mountPath, readOnly, pod, conversion } = mount;
   const [, top = shown, subPath] = /^((?:\.\.\/)*[^/]+)(?:\/(.+))?$/s.exec(shown) ?? [];
   const claim = toKubernetesName(top === "." ? "folder" : `${kind}-${top.replaceAll("..", "up")}`);
-  if (pod.isGlobal) return { claim, subPath, fields: { ...mountPerBoardFolder(mount, claim), subPath } };
+  if (pod.isGlobal)
+    return { claim, subPath, fields: { name: pod.addPerBoardClaim(claim), mountPath, subPath, readOnly } };
   pod.hasFolderClaim = true;
   addClaim(claim, `the ${kind} ${top}`, value, conversion);
   return { claim, subPath, fields: { name: pod.addClaim(claim), mountPath, subPath, readOnly } };

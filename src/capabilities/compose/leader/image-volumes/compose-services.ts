@@ -13,7 +13,7 @@ import { podOwner } from "../../../../api/rules/pod-owner.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import type { Informer } from "../../../../client/informer.ts";
 import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
-import { appNameLabel } from "../../contract/annotations.ts";
+import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { lifecycleAnnotation } from "../../contract/lifecycle.ts";
 import { withBoardsOfBorrowers, withBorrowedVolumes } from "./borrowed-volumes.ts";
 import { claimsOfService, type Service, toComposeService, type Workload, withImageVolumes } from "./plan.ts";
@@ -21,6 +21,11 @@ import { claimsOfService, type Service, toComposeService, type Workload, withIma
 function appIndexKeys({ metadata }: ApiObject): readonly string[] {
   const name = metadata.labels?.[appNameLabel];
   return name === undefined ? [] : [`${metadata.namespace}/${name}`];
+}
+
+function projectIndexKeys({ metadata }: ApiObject): readonly string[] {
+  const project = metadata.labels?.[projectLabel];
+  return project === undefined ? [] : [`${metadata.namespace}/${project}`];
 }
 
 function lenderIndexKeys(workload: ApiObject): readonly string[] {
@@ -59,6 +64,11 @@ export class ComposeServices {
     const owner = podOwner(pod);
     const informer = owner && this.workloads.get(owner.resource);
     return informer !== undefined && informer.cache.get(`${pod.metadata.namespace}/${owner?.name}`) === undefined;
+  }
+
+  hasProject(namespace: string, project: string): boolean {
+    const key = `${namespace}/${project}`;
+    return this.workloads.values().some(({ cache }) => cache.indexBy(projectIndexKeys).get(key).length > 0);
   }
 
   claimsOf(service: Service): readonly PersistentVolumeClaim[] {

@@ -7,6 +7,7 @@ import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-vol
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
+import { ownBoardLabel } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
 import {
   annotationItems,
@@ -147,11 +148,17 @@ export function planMissingClaims(
     .map((kept) => buildImageVolumeClaim(service, kept));
 }
 
+/** The labels that follow from the service. The replica of a global service is a board, which owns the claim. */
+export function labelsOfClaim({ project, replicas }: Service, replica: string | undefined): Record<string, string> {
+  return {
+    [projectLabel]: project,
+    ...(replicas === undefined && replica !== undefined && { [ownBoardLabel]: replica }),
+  };
+}
+
 /** Builds the claim for one VOLUME. It has no owner reference, so it outlives the service like a named volume. */
-function buildImageVolumeClaim(
-  { namespace, project, name, replicas }: Service,
-  kept: ImageVolumeRecord,
-): PersistentVolumeClaim {
+function buildImageVolumeClaim(service: Service, kept: ImageVolumeRecord): PersistentVolumeClaim {
+  const { namespace, project, name, replicas } = service;
   const { container, path, replica } = kept;
   const folder = path.slice(path.lastIndexOf("/") + 1);
   const words = [container, folder, ...(replica === "1" && replicas !== undefined ? [] : [replica])].join("-");
@@ -163,7 +170,7 @@ function buildImageVolumeClaim(
     metadata: {
       name: `${readable.slice(0, 54).replace(/-$/, "")}-${hash}`,
       namespace,
-      labels: { [projectLabel]: project, [appNameLabel]: name },
+      labels: { ...labelsOfClaim(service, replica), [appNameLabel]: name },
       annotations: imageVolumeRecord.entry(kept),
     },
     spec: { ...composeClaimSpec, accessModes: ["ReadWriteOncePod"], volumeMode: "Filesystem" },

@@ -17,7 +17,7 @@ import { objectKey } from "../../../../client/object-cache.ts";
 import { waitForDeletion } from "../../../../client/wait-for-deletion.ts";
 import { removeJobFinalizers } from "../../../../controllers/job/release-pods.ts";
 import { messageOf } from "../../../../lib/errors.ts";
-import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
+import { appNameLabel } from "../../contract/annotations.ts";
 import {
   imageVolumePrefix,
   imageVolumesAnnotation,
@@ -25,7 +25,14 @@ import {
   volumesAwaitingClaims,
 } from "../../contract/image-volumes.ts";
 import type { ComposeServices } from "./compose-services.ts";
-import { imageVolumeMode, planMissingClaims, type Service, toComposeService, type Workload } from "./plan.ts";
+import {
+  imageVolumeMode,
+  labelsOfClaim,
+  planMissingClaims,
+  type Service,
+  toComposeService,
+  type Workload,
+} from "./plan.ts";
 
 const deletedClaimMs = 2_000;
 
@@ -40,7 +47,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
     const found = pod && services.find(pod);
     if (pod === undefined || found === undefined) return done;
     const { workload, service } = found;
-    await relabelClaimsAfterRename(pod, service, signal);
+    await relabelClaims(pod, service, signal);
     if (isPodFinished(pod) || isTerminating(pod)) return done;
     if (pod.metadata.annotations?.[imageVolumesAnnotation] === undefined) {
       // An earlier release's leader created this pod. It keeps running, and its board reports data without a claim.
@@ -77,20 +84,14 @@ export function imageVolumesController(context: ControllerContext, services: Com
     }
   }
 
-  /** Keeps the pod's claims with its service when the project is renamed. */
-  async function relabelClaimsAfterRename(
-    pod: Pod,
-    { namespace, project }: Service,
-    signal: AbortSignal,
-  ): Promise<void> {
+  /** Keeps the pod's claims with its service when the project is renamed, and with their board if it is global. */
+  async function relabelClaims(pod: Pod, service: Service, signal: AbortSignal): Promise<void> {
     for (const { name, persistentVolumeClaim } of pod.spec.volumes ?? []) {
-      const claim = claims.cache.get(`${namespace}/${persistentVolumeClaim?.claimName}`);
-      if (
-        claim !== undefined &&
-        name.startsWith(imageVolumePrefix) &&
-        claim.metadata.labels?.[projectLabel] !== project
-      )
-        await patchClaim(claim, { labels: { [projectLabel]: project } }, signal);
+      const claim = claims.cache.get(`${service.namespace}/${persistentVolumeClaim?.claimName}`);
+      if (claim === undefined || !name.startsWith(imageVolumePrefix)) continue;
+      const labels = labelsOfClaim(service, readImageVolumeRecord(claim)?.replica);
+      if (Object.entries(labels).some(([key, value]) => claim.metadata.labels?.[key] !== value))
+        await patchClaim(claim, { labels }, signal);
     }
   }
 

@@ -1,5 +1,6 @@
 /** Checks all that can be known about a pod's successor before the pod ends (`docs/design/rollouts.md`). */
 import { ApiError } from "../../../../api/api-error.ts";
+import { declaresFeature } from "../../../../api/declared-features.ts";
 import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "../../../../api/kinds/apps/deployment.ts";
 import type { StatefulSet } from "../../../../api/kinds/apps/stateful-set.ts";
@@ -13,9 +14,11 @@ import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
+import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
 import { decidePlacement } from "../../../../api/rules/daemon-set/placement.ts";
 import { templateHash } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { replacedPodParameter, type SuccessorWait } from "../../../../api/rules/successor-wait.ts";
+import { namePerBoardClaim, readPerBoardVolumes } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import type { ApiClient } from "../../../../client/api-client.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
@@ -167,7 +170,11 @@ export class SuccessorChecker implements SuccessorChecks {
   /** `admitted` has the tolerations, requests and priority that admission adds. Its claims may be those of another pod of a StatefulSet. */
   #explainNoPlace(workload: Workload, { old, next }: Replacement, admitted: Pod): string | undefined {
     const volumes: PersistentVolume[] = [];
-    for (const { name } of claimsOfPod(next).filter(({ isEphemeral }) => !isEphemeral)) {
+    // These are created with the pod.
+    const own = Array.from(readPerBoardVolumes(next.metadata).keys(), (name) =>
+      namePerBoardClaim(name, boardOfPod(next) ?? ""),
+    );
+    for (const { name } of claimsOfPod(next).filter(({ name, isEphemeral }) => !isEphemeral && !own.includes(name))) {
       const claim = this.#claims.cache.get(`${workload.metadata.namespace}/${name}`);
       if (claim === undefined) return `PersistentVolumeClaim ${name} does not exist: create it`;
       const volume = volumeOfClaim(claim, (volumeName) => this.#volumes.cache.get(volumeName));
@@ -176,6 +183,8 @@ export class SuccessorChecker implements SuccessorChecks {
     if (workload.kind !== "DaemonSet") return explainNoBoard(admitted.spec, volumes, this.#nodes.cache.list());
     // A DaemonSet replaces its pods only on the boards that take them.
     const node = this.#nodes.cache.get(old.spec.nodeName ?? "");
+    if (node !== undefined && own.length > 0 && !declaresFeature(node, "PerBoardClaims"))
+      return `${node.metadata.name} runs an earlier release, without claims of its own: run \`bramble upgrade\``;
     return node && explainNoRoom(old, admitted, node, this.#podsOn(node.metadata.name));
   }
 

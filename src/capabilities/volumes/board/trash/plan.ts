@@ -223,3 +223,8 @@ export function chooseReportedSpace(
   if (spareBytes > Math.max(claimedBytes, roundingBytes)) return undefined;
   return spareBytes < 1 ? 0 : 2 ** Math.floor(Math.log2(spareBytes));
 }
+
+/** Whether a volume's `beginWithAnnotation` names the entry: by its ID, or as the data of a deleted volume. */
+export function isOrdered({ id, note }: TrashEntry, order: string | undefined): boolean {
+  return order === id || (order === note.name && note.reason === "deleted" && note.isCopy !== true);
+}

@@ -48,7 +48,7 @@ export interface TrashOptions {
   readonly calls: DiskCalls;
   readonly clock: Clock;
   /** Whether this entry is about to be restored into a volume, and so must not be removed. */
-  readonly isWanted: (id: string) => boolean;
+  readonly isWanted: (entry: TrashEntry) => boolean;
   /** Whether a halted operation may need this data. Only a person removes it then. */
   readonly isHeld: (entry: TrashEntry) => boolean;
   /** Whether the data from before this update must stay, even on a full disk. */
@@ -135,7 +135,7 @@ export class Trash implements SpareSpace {
       await this.#loadEntries(disk);
       const cameFromThere = (each: TrashEntry) => each.disk === disk && each.note.name === basename(directory);
       const entry = id === undefined ? this.entries.find(cameFromThere) : this.#entries.get(id);
-      if (entry === undefined || isWanted(entry.id)) return false;
+      if (entry === undefined || isWanted(entry)) return false;
       await rename(entry.path, directory);
       await calls.syncDirectory(disk);
       await calls.syncDirectory(dirname(entry.path));
@@ -250,7 +250,7 @@ export class Trash implements SpareSpace {
   async #listRemovableOn(disks: readonly string[]): Promise<readonly TrashEntry[]> {
     const { isWanted, isHeld, isOnTrial } = this.#options;
     const removable: TrashEntry[] = [];
-    for (const entry of this.entriesAndFiles.filter(({ disk, id }) => disks.includes(disk) && !isWanted(id)))
+    for (const entry of this.entriesAndFiles.filter((each) => disks.includes(each.disk) && !isWanted(each)))
       if (entry.note.update === undefined || !(await isOnTrial(entry.note.update))) removable.push(entry);
     return removable.filter((entry) => !isHeld(entry));
   }
@@ -284,7 +284,7 @@ export class Trash implements SpareSpace {
     const { calls, isWanted, isHeld, onRemoved } = this.#options;
     const doomed = await this.#renames.run(async () => {
       const entry = this.#entries.get(id);
-      if (entry === undefined || isWanted(id) || this.#pinned.has(id)) return undefined;
+      if (entry === undefined || isWanted(entry) || this.#pinned.has(id)) return undefined;
       if (cause !== "emptied" && isHeld(entry)) return undefined;
       // The entry may be a link, whose target does not matter.
       if ((await lstat(entry.path).catch(ignoreMissingPath)) === undefined) return undefined;

@@ -1,7 +1,9 @@
 /** Chooses the volumes that leave a drained board, and the boards that take them. Pure. */
+
 import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
+import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { getCopyPlan } from "../copy-plan.ts";
 import { canRunPodsOn, isMetered, rankSuitableBoards, sortByPenalties } from "../suited-boards.ts";
@@ -24,9 +26,10 @@ export function listVolumesOn(fleet: FleetState, board: string): readonly Member
     .map((volume) => withClaim(fleet, volume));
 }
 
-/** False for data that is on its way to the trash. A retained volume of a claim that is ending moves after that. */
+/** False for a board's own claim, and for data that is on its way to the trash. A retained volume of a claim that is ending moves after that. */
 export function isTakenAlong({ volume: { spec }, claim }: Member): boolean {
   if (claim === undefined) return spec.persistentVolumeReclaimPolicy === "Retain" || spec.claimRef?.uid === undefined;
+  if (ownBoardOf(claim) !== undefined) return false;
   // The claim of an ephemeral volume ends with its pod.
   return claim.metadata.deletionTimestamp === undefined && controllerOf(claim)?.kind !== "Pod";
 }

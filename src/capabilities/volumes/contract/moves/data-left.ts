@@ -1,14 +1,16 @@
 /** Names the data that a drain leaves on its board. Copies of other boards' data do not count. Pure. */
+
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { DataLeft, DrainOrder } from "../../../../api/kinds/node-drain.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
+import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { toOneLine } from "../../../../lib/one-line.ts";
 import { getCopyPlan } from "../copy-plan.ts";
 import { findManualVolumePaths, writableHostPaths } from "../host-paths.ts";
 import { findStrayDirectories } from "../stray-directories.ts";
 import { directoryTitle, isRedundantData, volumeReportOf } from "../volume-report.ts";
 import { chooseDestination, isTakenAlong, listVolumesOn } from "./board-volumes.ts";
-import { boardOf, type FleetState, listGroup, type Member } from "./fleet-state.ts";
+import { boardOf, type FleetState, listGroup, type Member, nameOf } from "./fleet-state.ts";
 
 /** Lists hostPaths and volumes that were created by hand. Call it before the evictions too: only pods show them. */
 export function listPathsLeft(fleet: FleetState, board: string): readonly DataLeft[] {
@@ -39,11 +41,21 @@ export function listPathsLeft(fleet: FleetState, board: string): readonly DataLe
 
 export function listDataLeft(fleet: FleetState, node: Node, order: DrainOrder): readonly DataLeft[] {
   const board = node.metadata.name;
-  const volumes = listVolumesOn(fleet, board)
+  const members = listVolumesOn(fleet, board);
+  const isOwn = ({ claim }: Member) => claim !== undefined && ownBoardOf(claim) !== undefined;
+  // Like a path, such a claim never leaves its board, so it is no obstacle to the board's removal.
+  const own = members.filter(isOwn).map(
+    (member): DataLeft => ({
+      type: "Path",
+      message: `the claim ${member.claim?.metadata.namespace}/${nameOf(member)} belongs to ${board}, and stays there`,
+    }),
+  );
+  const volumes = members
+    .filter((member) => !isOwn(member))
     .filter((member) => isTakenAlong(member) || member.volume.spec.persistentVolumeReclaimPolicy === "Retain")
     .map((member) => describeVolumeLeft(fleet, node, order, member));
   const directories = describeDirectories(fleet, node).map((message): DataLeft => ({ type: "Directory", message }));
-  return [...volumes, ...listPathsLeft(fleet, board), ...directories];
+  return [...volumes, ...own, ...listPathsLeft(fleet, board), ...directories];
 }
 
 /** Lists the volumes whose former data the board must still put aside. That data then gets a volume of its own. */

@@ -8,6 +8,7 @@ import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.t
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../../api/kinds/volume-move.ts";
+import { explainOtherBoard } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { getCopyPlan } from "../copy-plan.ts";
 import { forMove, forMoveWithId, isTooOldToVerifyCopies, isVerified } from "../copy-verification.ts";
 import { describeHold } from "../operations/claim-holds.ts";
@@ -109,6 +110,8 @@ function planStart({ fleet, volume, isStored }: MoveFacts, order: MoveOrder): Mo
   if (from === "")
     return refuse(`persistentvolume ${volume.metadata.name} was created by hand: copy its data yourself`);
   if (from === order.to) return refuse(`the volume is on ${from} already`);
+  const [bound] = members.flatMap(({ claim }) => (claim && explainOtherBoard(claim, order.to)) ?? []);
+  if (bound !== undefined) return refuse(bound);
   if (fleet.volumes.some((other) => other.metadata.name !== volume.metadata.name && movesAny(other, status)))
     return refuse(`another move has ${joinNames(status)}: wait until it has ended`);
   if (note !== undefined && order.archive === "Never")

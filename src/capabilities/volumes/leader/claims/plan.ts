@@ -1,5 +1,6 @@
 /** Decides the next step for a claim or volume. Each is one write, so a new leader can continue after any. */
 
+import { declaresFeature } from "../../../../api/declared-features.ts";
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
@@ -7,6 +8,7 @@ import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
 import { dataSourceOf } from "../../../../api/rules/volumes/data-source.ts";
+import { formerFolderOfNamespace, hasFormerFolders } from "../../../../api/rules/volumes/former-folders.ts";
 import { isTiedByUse, listUsedBoards } from "../../../../api/rules/volumes/host-path-boards.ts";
 import {
   diskBytes,
@@ -14,6 +16,7 @@ import {
   isReservedFor,
   storageBytes,
 } from "../../../../api/rules/volumes/matching-volume.ts";
+import { perBoardVolumeOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { boardsWithData, reclaimActionOf } from "../../../../api/rules/volumes/reclaiming.ts";
 import { missingStorageClassMessage, storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
@@ -61,7 +64,8 @@ export function planClaim(snapshot: ClaimSnapshot): ClaimStep {
   const { claim, pods } = snapshot;
   const isProtected = claim.metadata.finalizers?.includes(claimProtectionFinalizer) === true;
   if (claim.metadata.deletionTimestamp !== undefined) {
-    const inUse = pods.some((pod) => !isPodFinished(pod));
+    // A pod without a board waits for the next claim of this name, so it must not hold this one.
+    const inUse = pods.some((pod) => pod.spec.nodeName !== undefined && !isPodFinished(pod));
     return isProtected && !inUse ? planClaimDeletion(snapshot) : { step: "none" };
   }
   if (!isProtected) return { step: "protect" };
@@ -160,6 +164,10 @@ function planUnboundClaim(snapshot: ClaimSnapshot): ClaimStep {
     const message = "waiting for first consumer to be created before binding";
     return { step: "explain", type: "Normal", reason: "WaitForFirstConsumer", message };
   }
+  const isPerBoard = perBoardVolumeOf(claim) !== undefined;
+  // Only a board with this feature says whether it has the claim's data in a folder.
+  if (isPerBoard && !declaresFeature(node, "PerBoardClaims"))
+    return warningStep("ProvisioningFailed", `${node.metadata.name} runs an earlier release: run \`bramble upgrade\``);
   if (claim.spec.volumeMode === "Block") {
     return warningStep(
       "ProvisioningFailed",
@@ -170,7 +178,11 @@ function planUnboundClaim(snapshot: ClaimSnapshot): ClaimStep {
   if (mistake !== undefined) return warningStep("ProvisioningFailed", mistake);
   const origin = findCloneSource(snapshot, node.metadata.name);
   if ("step" in origin) return origin;
-  return { step: "createVolume", volume: buildLocalVolume(claim, storageClass, node.metadata.name, origin.cloneOf) };
+  const { namespace = "" } = claim.metadata;
+  // The board takes a folder over by a rename, which works only beside it.
+  const disk = isPerBoard && hasFormerFolders(node, namespace) ? formerFolderOfNamespace(namespace) : undefined;
+  const volume = buildLocalVolume(claim, storageClass, node.metadata.name, origin.cloneOf, disk);
+  return { step: "createVolume", volume };
 }
 
 /** The volume that the claim is cloned from, or why there is none yet. */

@@ -3,6 +3,7 @@
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
+import { formerFoldersAnnotation } from "../../../../api/rules/volumes/former-folders.ts";
 import { buildReducedObject } from "../../../../boards/fleet-part/reductions.ts";
 import { volumeForBoard } from "../../../../boards/slice/reductions.ts";
 import type { SliceExtension } from "../../../../boards/slice-extension.ts";
@@ -29,7 +30,7 @@ export const copySlices: SliceExtension = ({ informers, touch, touchAll }) => {
     if (oldAndNewObjects(change).some(isSearched)) touchAll();
   });
   return {
-    reportedAnnotations: [copyReportsAnnotation, volumeReportAnnotation],
+    reportedAnnotations: [copyReportsAnnotation, volumeReportAnnotation, formerFoldersAnnotation],
     objectsFor(board) {
       const node = nodes.cache.get(board);
       // If a volume's copy plan is unreadable, send the volume to every board that reports a copy of it.

@@ -1,5 +1,7 @@
 /** Says on a claim why its volume lacks the newest data, and which command continues with the best that is known. Pure. */
+
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
+import { ownBoardLabel, ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { holdAnnotation } from "../../../../api/volume-names.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import {
@@ -40,6 +42,8 @@ export function computeDataCondition(facts: VolumeFacts, claim: PersistentVolume
 
 function describeMissingData(facts: VolumeFacts, claim: PersistentVolumeClaim): string | undefined {
   const { volume, board, reports } = facts;
+  if (!reports.has(board) && ownBoardOf(claim) === board)
+    return `${board} was removed. A board of that name gets this claim again, with the data on its card or from a backup. If none will come, run \`bramble delete pvc -n ${claim.metadata.namespace} -l ${ownBoardLabel}=${board}\``;
   if (!reports.has(board)) {
     const rejoining = facts.instances[0]?.kind === "stray" ? "" : `${describeRejoining(board)}. Otherwise: `;
     return `${board}, which had the volume, was removed. ${rejoining}${describeRecovery(facts, claim)}`;

@@ -5,6 +5,7 @@ import { type HoldOwner, hasOperationEnded, type OperationOrder } from "../../..
 import { isClaim } from "../../../../api/kinds/kind-guards.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
+import { explainOtherBoard } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { isWithinNamespace } from "../../../../api/within-namespace.ts";
 import type {
   AdmissionContext,
@@ -100,5 +101,6 @@ function findOrderProblem(order: OperationOrder, { metadata, status }: Persisten
       return `${name} needs the name of a schedule, and the ID of a backup`;
     if (action === "Save" && board !== undefined) return `${name} stays on its board for a save`;
   }
-  return undefined;
+  // The other claims of an order belong with the first, so they have the same board.
+  return explainOtherBoard({ metadata }, claims[0].board);
 }

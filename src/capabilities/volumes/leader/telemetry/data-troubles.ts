@@ -4,6 +4,7 @@ import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
+import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { boardLabel } from "../../../../api/volume-names.ts";
 import type { MeasuredClaim } from "../../../../telemetry/attention/plan.ts";
 import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
@@ -19,7 +20,7 @@ import {
 } from "../../contract/volume-names.ts";
 import { directoryTitle, type LooseDirectory, volumeReportOf } from "../../contract/volume-report.ts";
 
-export function findMissingDataTrouble(claim: PersistentVolumeClaim): Trouble | undefined {
+export function findMissingDataTrouble(claim: PersistentVolumeClaim, nodes: readonly Node[]): Trouble | undefined {
   const { metadata, status } = claim;
   const { namespace = "", name } = metadata;
   const advice = findCondition(status.conditions, dataMissingCondition)?.message;
@@ -27,6 +28,14 @@ export function findMissingDataTrouble(claim: PersistentVolumeClaim): Trouble | 
   // `findCopyTrouble` already reports these reasons.
   if (advice === undefined || reason === "DataMissing" || reason === "BoardAway") return undefined;
   const about = { advice, namespace, kind: "PersistentVolumeClaim", name };
+  const board = ownBoardOf(claim);
+  // No pod waits for such a claim.
+  if (board !== undefined && !nodes.some((node) => node.metadata.name === board))
+    return {
+      ...about,
+      severity: "warning",
+      title: `The claim ${namespace}/${name} belongs to a board that was removed`,
+    };
   if (isDataBehind(claim))
     return {
       ...about,
@@ -39,15 +48,18 @@ export function findMissingDataTrouble(claim: PersistentVolumeClaim): Trouble | 
 }
 
 interface Fleet {
+  readonly allClaims?: readonly PersistentVolumeClaim[] | undefined;
   readonly nodes: readonly Node[];
   readonly volumes: readonly PersistentVolume[];
 }
 
-/** Adds the way to go on without an offline board, if that has data and the fleet has another board. */
+/** Adds the way to go on without an offline board, if the fleet has another board that could use its data. */
 export function adviseOnLostBoard(offline: Trouble | undefined, board: string, fleet: Fleet): Trouble | undefined {
-  const isOnBoard = ({ metadata, status }: PersistentVolume) =>
-    metadata.labels?.[boardLabel] === board && status.phase === "Bound";
-  if (offline === undefined || fleet.nodes.length < 2 || !fleet.volumes.some(isOnBoard)) return undefined;
+  if (offline === undefined || fleet.nodes.length < 2) return undefined;
+  const own = fleet.allClaims?.filter((claim) => ownBoardOf(claim) === board).map(({ spec }) => spec.volumeName);
+  const mayGoOn = ({ metadata, status }: PersistentVolume) =>
+    metadata.labels?.[boardLabel] === board && status.phase === "Bound" && own?.includes(metadata.name) !== true;
+  if (!fleet.volumes.some(mayGoOn)) return undefined;
   const command = `bramble volume promote --board ${board}`;
   const advice = `${offline.advice} If it is lost, \`${command}\` shows how its applications can go on elsewhere.`;
   return { ...offline, advice, command };

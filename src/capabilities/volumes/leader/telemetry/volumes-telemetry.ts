@@ -77,7 +77,7 @@ export const volumeTroubles: TroubleSource = {
       found.addFrom(`copy.${trouble.namespace}.${trouble.name}`, { ...trouble, causedBy }, fromMs);
     }
     for (const claim of allClaims)
-      found.add(`data.${claim.metadata.namespace}.${claim.metadata.name}`, findMissingDataTrouble(claim));
+      found.add(`data.${claim.metadata.namespace}.${claim.metadata.name}`, findMissingDataTrouble(claim, nodes));
     for (const claim of allClaims)
       found.add(`split.${claim.metadata.namespace}.${claim.metadata.name}`, findSplitClaimTrouble(claim));
     for (const claim of allClaims)

@@ -1,0 +1,42 @@
+/**
+ * The folders in which release 0.9.0 kept the volumes of global Compose services. Each becomes its board's claim where it
+ * lies, while its containers run (`docs/design/compose.md`). A template names such a folder until its next apply.
+ */
+import type { Volume } from "../../kinds/volume.ts";
+import { namePerBoardClaim } from "./per-board-claims.ts";
+
+/** It has one folder for each namespace, and in that one for each volume. */
+export const formerFoldersRoot = "/var/lib/bramble-compose";
+
+/** On Nodes, by the board: the namespaces that have such folders on it, with commas between them. */
+export const formerFoldersAnnotation = "bramble.io/former-folders";
+
+export function formerFolderOfNamespace(namespace: string): string {
+  return `${formerFoldersRoot}/${namespace}`;
+}
+
+export function hasFormerFolders(
+  node: { readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined } },
+  namespace: string,
+): boolean {
+  return node.metadata.annotations?.[formerFoldersAnnotation]?.split(",").includes(namespace) === true;
+}
+
+/** Returns the name of the Compose volume if `volume` is such a folder of the namespace. A user's bind mount has no type. */
+export function readFormerFolder(
+  { hostPath }: { readonly hostPath?: { readonly path: string; readonly type?: string | undefined } | undefined },
+  namespace: string,
+): string | undefined {
+  const prefix = `${formerFolderOfNamespace(namespace)}/`;
+  if (hostPath?.type !== "DirectoryOrCreate" || !hostPath.path.startsWith(prefix)) return undefined;
+  return /^[a-z][a-z\d.-]*$/.exec(hostPath.path.slice(prefix.length))?.[0];
+}
+
+/** Gives a pod's volumes the claims of `board` in place of such folders. */
+export function withClaimsForFolders(volumes: readonly Volume[], namespace: string, board: string): Volume[] {
+  return volumes.map((volume) => {
+    const folder = readFormerFolder(volume, namespace);
+    if (folder === undefined) return volume;
+    return { name: volume.name, persistentVolumeClaim: { claimName: namePerBoardClaim(folder, board) } };
+  });
+}

@@ -1,0 +1,52 @@
+/** Makes a folder of release 0.9.0 the directory of its board's claim. It is renamed, so running containers keep it. */
+import { chmod, lstat, readlink, rename, symlink, unlink } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { makeDirectories, siblingPath } from "../../../agent/volumes/make-path.ts";
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import { formerFolderOfNamespace } from "../../../api/rules/volumes/former-folders.ts";
+import { ownBoardLabel, perBoardVolumeOf } from "../../../api/rules/volumes/per-board-claims.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import { ignoreMissingPath } from "../../../lib/errors.ts";
+import { provisionedName } from "../contract/directory-names.ts";
+import type { DiskCalls } from "./disk-calls.ts";
+
+/** Returns the path at which 0.9.0 kept the data of the volume's claim, if `directory` lies beside it. */
+export function findFormerFolder({ metadata, spec, status }: PersistentVolume, directory: string): string | undefined {
+  const { namespace = "", name } = spec.claimRef ?? {};
+  if (dirname(directory) !== formerFolderOfNamespace(namespace) || status.phase === "Released") return undefined;
+  const labels = { [ownBoardLabel]: metadata.labels?.[boardLabel] ?? "" };
+  const volume = perBoardVolumeOf({ metadata: { name, labels } });
+  return volume === undefined || provisionedName.test(volume) ? undefined : join(dirname(directory), volume);
+}
+
+/**
+ * Renames `folder` to `directory` if `mayTake`, and leaves a link in its place: containers that were created with the old
+ * path start again with it. Anything else at that path stays as it is.
+ */
+export async function takeOverFolder(
+  folder: string,
+  directory: string,
+  mayTake: boolean,
+  calls: Pick<DiskCalls, "syncDirectory">,
+): Promise<void> {
+  const target = await readlink(folder).catch(() => "");
+  if (target === basename(directory)) return;
+  // A link to another volume is that of a deleted claim. A person's link, as to an SSD, is taken like a folder.
+  const hasData = !provisionedName.test(target) && (await hasEntry(folder));
+  if (hasData && (!mayTake || (await hasEntry(directory)))) return;
+  // The directories of volumes are open to every user, so only root may reach them.
+  await makeDirectories(dirname(directory), 0o700);
+  await chmod(dirname(directory), 0o700);
+  // The link is ready first, so that the old path is missing only between two renames.
+  const link = siblingPath(directory, ".link-");
+  if (await hasEntry(link)) await unlink(link);
+  await symlink(basename(directory), link);
+  if (hasData) await rename(folder, directory);
+  await rename(link, folder);
+  await calls.syncDirectory(dirname(directory));
+}
+
+/** Rejects if that is unknown: the volume must not begin empty beside a folder that cannot be read. */
+async function hasEntry(path: string): Promise<boolean> {
+  return (await lstat(path).catch(ignoreMissingPath)) !== undefined;
+}
