@@ -11,7 +11,7 @@ import { leaves } from "./leftovers.ts";
 import { inPolicyStates } from "./many-policies.ts";
 import { MeasuredPath, type Path, type PathFigures } from "./measured-path.ts";
 import { podsForTraffic, type TrafficPod } from "./pods-for-traffic.ts";
-import { keepBoardProfiles } from "./profile/profiles.ts";
+import { keepBoardProfiles, profileFolders } from "./profile/profiles.ts";
 import { median } from "./statistics.ts";
 import { bareTunnel, encryptedOverlay, tunnelProcesses } from "./tunnels.ts";
 
@@ -43,6 +43,7 @@ export async function network(bench: BenchRun): Promise<void> {
       bramble: true,
       systems: [],
       empty: true,
+      shared: profileFolders(),
       say: (line) => console.error(line),
     });
     const pods = await podsForTraffic(lab);

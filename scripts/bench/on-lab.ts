@@ -3,7 +3,7 @@ import { podsOn } from "../../test/lab/fleet-view.ts";
 import { type Lab, type LabRequest, upLab } from "../../test/lab/lab.ts";
 import { removeLab } from "../../test/lab/remove-lab.ts";
 import { leaves } from "./leftovers.ts";
-import { keepBoardProfiles } from "./profile/profiles.ts";
+import { keepBoardProfiles, profileFolders } from "./profile/profiles.ts";
 
 /** Another name keeps two benches apart that run at a time. */
 export const benchLab = process.env["BRAMBLE_BENCH_LAB"] || "bench";
@@ -28,6 +28,7 @@ function upBenchLab({ build, boards = 3, ...shape }: LabShape): Promise<Lab> {
     bramble: true,
     systems: [],
     empty: true,
+    shared: profileFolders(),
     builds: build === undefined ? {} : Object.fromEntries(names.map((name) => [name, build])),
     say: (line) => console.error(line),
     ...shape,

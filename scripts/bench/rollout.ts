@@ -1,6 +1,7 @@
 /** For how long a board's application is down while it is updated over a thin link, beside a global service of Docker Swarm. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { boardPaths } from "../../test/lab/lab-names.ts";
 import { waitUntil } from "../../test/lab/wait-until.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { type ImageLab, imageOf, secondsOf, stores, upImageLab } from "./image-lab.ts";
@@ -26,7 +27,7 @@ export async function rollout({ quick, only, directory, keep, report }: BenchRun
   for (const [name, prepare] of Object.entries({ bramble, swarm })) {
     if ((only ?? name) !== name) continue;
     await using fleet = await upImageLab(2, [stores.classic], name === "bramble");
-    const beats = join(directory, name);
+    const beats = join(boardPaths(fleet.lab.record.name, "b2").directory, "beats");
     mkdirSync(beats);
     const row = await update(fleet, await prepare(fleet, directory), beats, imageBytes);
     rows[name] = row;

@@ -15,8 +15,8 @@ UNRESTRICTING = {
     "Type", "NotifyAccess", "ExecStart", "KillMode", "KillSignal", "Restart", "RestartSec", "TimeoutStartSec",
     "TimeoutStopSec", "WatchdogSec", "WatchdogSignal", "OOMScoreAdjust", "OOMPolicy", "TasksMax", "KeyringMode",
 }
-# What the board itself says: where its engine is, its time zone, and whether a benchmark records its profile.
-INHERITED = ("DOCKER_HOST", "BRAMBLE_DATA_DIR", "TZ", "NODE_OPTIONS")
+# What the board itself says: where its engine is, and whether a benchmark records its profile.
+INHERITED = ("DOCKER_HOST", "BRAMBLE_DATA_DIR", "NODE_OPTIONS")
 SERVICE_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 # A test of reboots puts programs here, in the board's own /run, that come before systemd's. Only then may bramble reboot.
 SYSTEMD_STAND_INS = "/run/systemd-stand-ins"

@@ -87,7 +87,7 @@ beforeAll(async () => {
   const certificate =
     "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=shop -keyout key -out crt";
   execFileSync("openssl", certificate.split(" "), { cwd: home, stdio: "ignore" });
-  lab = await upLab({ name, boards: 3, voters: 1, bramble: true, say: () => {} });
+  lab = await upLab({ name, boards: 3, voters: 1, bramble: true, shared: [home], say: () => {} });
   await kubectl("cordon b1 b3");
   await kubectl("create namespace shop");
   await kubectl("create secret generic login -n shop --from-literal=token=letmein");
@@ -216,7 +216,7 @@ it("restores the fleet on one new board, after all boards are destroyed", async 
   const authority = readFileSync(join(boardPaths(name, "b1").bramble, "pki/ca.crt"), "utf8");
   await removeLab(name);
 
-  lab = await upLab({ name: newName, boards: 1, voters: 1, bramble: false, say: () => {} });
+  lab = await upLab({ name: newName, boards: 1, voters: 1, bramble: false, shared: [home], say: () => {} });
   const board = boardNamed(lab.record, "b1");
   const dataDir = boardPaths(newName, "b1").bramble;
   const restore = `backup restore fleet --repository ${repository} --password-file ${passwordFile} --cordon`;

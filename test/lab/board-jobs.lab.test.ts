@@ -9,6 +9,7 @@ import { listBoardsIn } from "../../src/capabilities/board-jobs/contract/board-j
 import { testEngine } from "../support/test-engine.ts";
 import { readRunTable, sampleBoardJob } from "./board-job-runs.ts";
 import { type Lab, upLab } from "./lab.ts";
+import { labDirectory } from "./lab-names.ts";
 import { addLabUser } from "./lab-user.ts";
 import { removeLab } from "./remove-lab.ts";
 import { sampleService, sampleWorkload } from "./sample-manifests.ts";
@@ -27,7 +28,15 @@ let lab: Lab;
 describe("a barn of two boards", { tags: ["long"], timeout: 900_000 }, () => {
   beforeAll(async () => {
     await removeLab(name);
-    lab = await upLab({ name, boards: 3, voters: 1, bramble: true, engines: [testEngine, "b3=podman"], say: () => {} });
+    lab = await upLab({
+      name,
+      boards: 3,
+      voters: 1,
+      bramble: true,
+      engines: [testEngine, "b3=podman"],
+      shared: [join(labDirectory(name), "laptops")],
+      say: () => {},
+    });
     await lab.kubectl(["label", "node", ...barn, "bramble.io/site=barn"]);
   });
   afterAll(() => removeLab(name));

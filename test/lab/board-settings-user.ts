@@ -34,9 +34,9 @@ export async function settingsOf(lab: Lab, name: string) {
   };
 }
 
-/** Adds a user whose home is in the boards' `/run`. Returns a function that reads each board's `authorized_keys`. */
+/** Adds a user. Returns a function that reads each board's `authorized_keys`. */
 export async function addBoardUser(lab: Lab, boards: readonly string[], user: string, keys: string) {
-  const home = `/run/${user}`;
+  const home = `/home/${user}`;
   const script = `mkdir -p ${home}/.ssh && cat >${home}/.ssh/authorized_keys && echo ${user}:x:4711:4711::${home}:/bin/sh >>/etc/passwd`;
   for (const board of boards) await lab.on(board)(["sh", "-c", script], keys);
   return () => Promise.all(boards.map((board) => lab.on(board)(["cat", `${home}/.ssh/authorized_keys`])));

@@ -24,7 +24,9 @@ const recordPathOf = (board: string) => `${boardPaths(name, board).bramble}/boar
 const onAll = (script: string) => Promise.all(boards.map((board) => lab.on(board)(["sh", "-c", script])));
 /** The files that each board has changed in its `/etc`, and its record. */
 const listFiles = () =>
-  onAll(`find /run/own/etc/upper ${recordPathOf("$(hostname)")} ! -type d -printf '%p %T@\\n' 2>/dev/null | sort`);
+  onAll(
+    `find ${boardPaths(name, "$(hostname)").root}/etc ${recordPathOf("$(hostname)")} -newer /etc/lab-board ! -type d -printf '%p %T@\\n' 2>/dev/null | sort`,
+  );
 const readConfig = (board: string) => lab.on(board)(["sh", "-c", "cat /etc/bramble/config.yaml* 2>/dev/null || true"]);
 const readLog = (board: string) => readFileSync(`${boardPaths(name, board).logs}/bramble.log`, "utf8");
 const countInLog = (board: string, text: string) => readLog(board).split(text).length - 1;

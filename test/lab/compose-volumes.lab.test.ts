@@ -47,7 +47,16 @@ beforeAll(async () => {
   await removeLab(name);
   const { commit = "" } = earlierReleases.find(({ release }) => release === "0.6.0") ?? {};
   const builds = { b1: commit, b2: commit };
-  lab = await upLab({ name, boards: 2, voters: 1, bramble: true, engines: ["b2=podman"], builds, say: () => {} });
+  lab = await upLab({
+    name,
+    boards: 2,
+    voters: 1,
+    bramble: true,
+    engines: ["b2=podman"],
+    builds,
+    shared: [scratch],
+    say: () => {},
+  });
   const files = [
     ...busyboxFiles(["sh", "sleep", "cat", "touch", "ls", "tar", "sync"]),
     { name: "tmp/", mode: 0o1777 },

@@ -58,7 +58,7 @@ async function startBoard(): Promise<void> {
 async function install(boardName: string): Promise<void> {
   await removeLab(name);
   rmSync(project, { recursive: true, force: true });
-  lab = await upLab({ name, boards: 1, voters: 1, bramble: false, say: () => {} });
+  lab = await upLab({ name, boards: 1, voters: 1, bramble: false, shared: [home], say: () => {} });
   await onBoard(`touch /etc/systemd/system/bramble.service
     mkdir -p /etc/bramble && echo 'dataDir: ${dataDir}' >/etc/bramble/config.yaml
     ${brambleProgram} init --name ${boardName} --address ${boardNamed(lab.record, "b1").address}`);

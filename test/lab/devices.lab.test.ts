@@ -1,10 +1,9 @@
 /**
- * A pod follows its device to another board. Boards of a lab share the machine's `/dev`, so each gets a folder of its own there,
- * and the device is a file with a number that no driver has: opening it fails either for that, or for lack of the right.
+ * A pod follows its device to another board.
+ * The device is a file with a number that no driver has: opening it fails either for that, or for lack of the right.
  *
  * @module-tag long
  */
-import { mkdir, rmdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { podsOn } from "./fleet-view.ts";
@@ -14,8 +13,7 @@ import { openBrowser } from "./lab-browser.ts";
 import { removeLab } from "./remove-lab.ts";
 
 const name = "test-devices";
-const folder = `/dev/${name}`;
-const stick = `${folder}/stick`;
+const stick = "/dev/stick";
 const timeout = { timeout: 60_000, interval: 500 };
 const mayOpen = "No such device or address";
 
@@ -38,14 +36,9 @@ const container = {
 
 beforeAll(async () => {
   await removeLab(name);
-  await mkdir(folder, { recursive: true });
   lab = await upLab({ name, boards: 2, voters: 1, bramble: true, say: () => {} });
-  for (const board of ["b1", "b2"]) await shell(board, `mount -t tmpfs -o mode=755 devices ${folder}`);
 });
-afterAll(async () => {
-  await removeLab(name);
-  await rmdir(folder);
-});
+afterAll(() => removeLab(name));
 
 it("says why a pod waits, until its device has a name", async () => {
   await lab.kubectl(["label", "namespace", "default", "pod-security.kubernetes.io/enforce=baseline"]);

@@ -37,9 +37,12 @@ const powerCuts = repetitions({ usual: 2, long: 100, variable: "BRAMBLE_LAB_POWE
 const writeMsMax = 10_000;
 let lab: Lab;
 
+/** Pods of all boards note here when they run. */
+const names = join(labDirectory(name), "names");
+
 beforeAll(async () => {
   await removeLab(name);
-  lab = await upLab({ name, boards: 3, voters: 3, bramble: true, say: () => {} });
+  lab = await upLab({ name, boards: 3, voters: 3, bramble: true, shared: [names], say: () => {} });
   await lab.kubectl(["apply", "-f", sample]);
   await podsOn(lab, "hello", boards);
 });
@@ -218,7 +221,6 @@ describe("a fleet of three voters", () => {
   it(`never runs two containers of one name while a StatefulSet's pod is deleted and its board cut off, ${cuts} times`, {
     timeout: cuts * 30_000 + 240_000,
   }, async () => {
-    const names = join(labDirectory(name), "names");
     emptyNames(names);
     const set = holdingStatefulSet("solo", names, ["b2", "b3"]);
     await lab.kubectl(["apply", "-f", "-"], JSON.stringify(set));

@@ -84,7 +84,7 @@ it("the path for the home leads to a named application with backups, alerts and 
   expect(await eventually(() => follow("serve-web-sites.md", "curl http://wiki.local"))).toContain("hello from web");
   await eventually(async () => expect(await type("bramble status")).toContain("http://wiki.local"));
 
-  await lab.on("b2")(["sh", "-c", "mount -t tmpfs mnt /mnt && mkdir /mnt/usb && mount -t tmpfs usb /mnt/usb"]);
+  await lab.on("b2")(["sh", "-c", "mkdir /mnt/usb && mount -t tmpfs usb /mnt/usb"]);
   await follow("backup-and-restore.md", "kind: BackupSchedule", { "board: shed": "board: b2" });
   expect(await follow("backup-and-restore.md", "bramble backup now")).toContain("the fleet's state");
 

@@ -19,13 +19,13 @@ import { type BoardPart, inPart } from "./board-limits.ts";
 import type { ModelName } from "./board-models.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { firstLine } from "./first-line.ts";
-import { ownBuild, programOf } from "./lab-builds.ts";
+import { buildsDirectory, ownBuild, programOf } from "./lab-builds.ts";
 import { askTimeServer } from "./lab-clocks.ts";
 import { prepareEngine } from "./lab-engines.ts";
 import { makeLibrary } from "./lab-libraries.ts";
 import { boardCgroup, boardNamespace, boardPaths, namespacePath } from "./lab-names.ts";
 import { type LabBoard, type LabRecord, readLinkRecord } from "./lab-record.ts";
-import { programsOf } from "./lab-systems.ts";
+import { programsOf, cacheDirectory as systemsDirectory } from "./lab-systems.ts";
 import { layCable, portOf, removeCable, setPort } from "./lan.ts";
 import { shapeLink } from "./link-shape.ts";
 import { endProcesses, initOf } from "./namespace-processes.ts";
@@ -34,7 +34,7 @@ import { otherProgram, otherProgramCommand } from "./used-board.ts";
 import { waitUntil } from "./wait-until.ts";
 
 const engineReadyMs = 60_000;
-const inTimeZone = ["env", `TZ=${testTimeZone}`];
+const checkout = join(import.meta.dirname, "../..");
 export const brambleProgram = programOf(ownBuild);
 
 /** Where board-init.sh shows this checkout's build. */
@@ -60,8 +60,9 @@ export async function powerOn(lab: LabRecord, board: LabBoard): Promise<void> {
   if (plugged) await setPort(lab, board, "up");
   if (lab.isUsed) new BoardClock(lab.name, board.name).start(await makeLibrary("board-clock"));
   await startInit(lab, board);
-  await introduceOwnRegistry(lab, runOn(lab, board));
+  // Before any other command: each enters the cgroups that this makes.
   if (lab.like !== undefined) await startLikeness(lab, board, lab.like);
+  await introduceOwnRegistry(lab, runOn(lab, board));
   if (lab.isUsed) await startService(lab, board, otherProgram.name, otherProgramCommand);
   if (board.voterOnly) chownSync(paths.bramble, nobody, nobody);
   else await startEngine(lab, board);
@@ -99,6 +100,7 @@ export function enterBoard(lab: LabRecord, board: LabBoard, path = searchPath())
   const { engineSocket, bramble } = boardPaths(lab.name, board.name);
   const environment = [
     "--unset=NODE_COMPILE_CACHE",
+    "--unset=TZ",
     // The board's `bramble` would follow these to the fleet of whoever entered it.
     "--unset=KUBECONFIG",
     "--unset=BRAMBLE_KUBECONFIG",
@@ -145,6 +147,20 @@ export function dockerOf(lab: LabRecord, board: LabBoard): (...args: string[]) =
   return (...args) => (args[0] === "load" ? runLongCommand : runCommand)([client, "--host", host, ...args]);
 }
 
+/** The start of a command line whose rest runs in the board's own root. */
+function inOwnRoot(lab: LabRecord, board: LabBoard): readonly string[] {
+  // An overlay may go on showing a file that the machine has replaced, and programs are built anew while boards run.
+  const programs = [checkout, buildsDirectory, systemsDirectory];
+  return [
+    "bash",
+    join(import.meta.dirname, "board-root.sh"),
+    boardPaths(lab.name, board.name).directory,
+    ...programs.flatMap((path) => ["--read-only", path]),
+    ...lab.shared.flatMap((path) => ["--shared", path]),
+    "--",
+  ];
+}
+
 async function startInit(lab: LabRecord, board: LabBoard): Promise<void> {
   const log = openSync(join(boardPaths(lab.name, board.name).logs, "init.log"), "a");
   const namespaces = [
@@ -163,9 +179,11 @@ async function startInit(lab: LabRecord, board: LabBoard): Promise<void> {
       `--net=${namespacePath(boardNamespace(lab.name, board.name))}`,
       "unshare",
       ...namespaces,
-      "bash",
+      ...inOwnRoot(lab, board),
+      ...["env", "--unset=TZ", "bash"],
       join(import.meta.dirname, "board-init.sh"),
       board.name,
+      testTimeZone,
       programsOf(board.system) ?? "",
       lab.isUsed ? boardPaths(lab.name, board.name).clock : "",
     ],
@@ -201,5 +219,5 @@ async function startService(lab: LabRecord, board: LabBoard, name: string, comma
   await runOn(
     lab,
     board,
-  )(["sh", "-c", 'setsid bash "$@" >/dev/null 2>&1 </dev/null &', "sh", service, log, ...inTimeZone, ...limited]);
+  )(["sh", "-c", 'setsid bash "$@" >/dev/null 2>&1 </dev/null &', "sh", service, log, ...limited]);
 }

@@ -44,6 +44,8 @@ export function boardPaths(lab: string, board: string) {
   return {
     directory,
     record: join(directory, "board.json"),
+    /** What the board has written anywhere else: its `/srv/note` is `srv/note` here. */
+    root: join(directory, "root"),
     engineData: join(directory, "docker"),
     engineSocket: join(directory, "docker.sock"),
     bramble: join(directory, "bramble"),

@@ -35,6 +35,8 @@ const labSchema = z.object({
   isUsed: z.boolean().default(false),
   /** The model whose processor, memory and card all boards have. */
   like: z.enum(modelNames).optional(),
+  /** Folders of the machine that all boards can write to. */
+  shared: z.array(z.string()).default([]),
   sites: z.array(z.string()).default([]),
   boards: z.array(boardSchema),
 });

@@ -1,4 +1,4 @@
-/** A registry on the first board of a lab, whose CA all boards trust until they lose their power. */
+/** A registry on the first board of a lab, whose CA all boards trust. */
 import { readFileSync } from "node:fs";
 import { type DockerRegistry, startDockerRegistry } from "../support/docker-registry.ts";
 import type { Lab } from "./lab.ts";

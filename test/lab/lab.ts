@@ -86,6 +86,8 @@ export interface LabRequest {
   readonly like?: ModelName | undefined;
   /** All boards keep their data on a card of their own, as with `like`, but at the machine's speed. */
   readonly hasCards?: boolean;
+  /** Folders that the machine and all boards see and write to alike. Everywhere else, a board's writes are its own. */
+  readonly shared?: readonly string[];
   readonly say: (line: string) => void;
 }
 
@@ -148,7 +150,7 @@ export async function upLab(request: LabRequest): Promise<Lab> {
   }
   if (request.outlivesProcess !== true) labOwners.claim(name);
   // First of all, so that `down` finds a lab that is interrupted from here on.
-  writeLabRecord({ name, subnet: 0, bramble, isUsed, sites: [], boards: [] });
+  writeLabRecord({ name, subnet: 0, bramble, isUsed, shared: [], sites: [], boards: [] });
   const subnet = await layLan(name);
   const sites = Array.from({ length: request.sites ?? 0 }, (_, index) => `s${index + 1}`);
   const record: LabRecord = {
@@ -158,6 +160,7 @@ export async function upLab(request: LabRequest): Promise<Lab> {
     hasRegistry: request.hasRegistry,
     isUsed,
     like: request.like,
+    shared: [...(request.shared ?? [])],
     sites,
     boards: [...systems].map(([board, system], index) => ({
       name: board,

@@ -1,5 +1,5 @@
 /** Who held a pod's name, and when: written by the containers themselves into one file, which all boards of a lab share. */
-import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 export interface Holder {
@@ -54,8 +54,7 @@ export function holdingStatefulSet(name: string, directory: string, boards: read
 }
 
 export function emptyNames(directory: string): void {
-  rmSync(directory, { recursive: true, force: true });
-  mkdirSync(directory, { recursive: true });
+  for (const file of readdirSync(directory)) rmSync(join(directory, file));
 }
 
 /** Those of one pod's name, in the order in which they began. */

@@ -64,7 +64,7 @@ beforeAll(async () => {
   await removeLab(name);
   mkdirSync(disk);
   await runCommand(["mount", "-t", "tmpfs", "-o", "size=64m", "usb", disk]);
-  lab = await upLab({ name, boards: 2, voters: 1, bramble: true, say: () => {} });
+  lab = await upLab({ name, boards: 2, voters: 1, bramble: true, shared: [home], say: () => {} });
   await kubectl("cordon b1");
   await createTeam("first-owner");
   await kubectl("uncordon b1");

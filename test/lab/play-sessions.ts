@@ -125,7 +125,17 @@ async function openShell(name: string, home: string, mix: Mix): Promise<Record<s
   writeFileSync(settings, "");
   const runOptions = Object.fromEntries(["b1", "b2", "b3"].map((board) => [board, ["--config", settings]]));
   const systems = mixedSystems(3, "b3=debian-testing");
-  const lab = await upLab({ name, boards: 3, voters: 3, bramble: true, runOptions, systems, ...mix, say: () => {} });
+  const lab = await upLab({
+    name,
+    boards: 3,
+    voters: 3,
+    bramble: true,
+    runOptions,
+    systems,
+    shared: [home],
+    ...mix,
+    say: () => {},
+  });
   const { record } = lab;
   // Further images to change to.
   for (const image of ["bramble/hello:2", "bramble/hello:3"])

@@ -4,8 +4,7 @@ set -euo pipefail
 data=$1 cgroup=$2
 mkdir -p /etc/containers /var/lib/containers
 printf '[storage]\ndriver = "overlay"\ngraphroot = "%s"\nrunroot = "/run/containers/storage"\n' "$data" >/etc/containers/storage.conf
-# Podman's locks, and its record of the layers that it has seen.
-mount -t tmpfs board /dev/shm
+# Podman's record of the layers that it has seen. The machine may have one, too.
 mount -t tmpfs board /var/lib/containers
 if [ -d /run/clock ]; then
   # Podman dates a container's end by a file here, and Go gets file times from the kernel. bindfs shows those of the board's clock.

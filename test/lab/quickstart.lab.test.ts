@@ -19,7 +19,7 @@ let lab: Lab;
 
 beforeAll(async () => {
   await removeLab(name);
-  lab = await upLab({ name, boards: 1, voters: 1, bramble: false, say: () => {} });
+  lab = await upLab({ name, boards: 1, voters: 1, bramble: false, shared: [root], say: () => {} });
 });
 afterAll(() => removeLab(name));
 

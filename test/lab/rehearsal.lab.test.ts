@@ -4,7 +4,6 @@
  *
  * @module-tag long
  */
-import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { inventStory } from "../simulation/rehearsal/invent-story.ts";
@@ -14,7 +13,7 @@ import { repetitions } from "../support/repetitions.ts";
 import { testRandom } from "../support/test-random.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { waitUntilReady } from "./lab-fleet.ts";
-import { labDirectory } from "./lab-names.ts";
+import { boardPaths, labDirectory } from "./lab-names.ts";
 import { LabStage } from "./rehearsal-stage.ts";
 import { removeLab } from "./remove-lab.ts";
 
@@ -28,12 +27,19 @@ let stage: LabStage;
 
 beforeAll(async () => {
   await removeLab(name);
-  lab = await upLab({ name, boards: 4, voters: 3, engines: ["b3=podman"], bramble: true, say: () => {} });
+  lab = await upLab({
+    name,
+    boards: 4,
+    voters: 3,
+    engines: ["b3=podman"],
+    bramble: true,
+    shared: [join(labDirectory(name), "witness")],
+    say: () => {},
+  });
   stage = new LabStage(lab);
   await lab.kubectl(["cordon", "b1"]);
   for (const board of stage.boards) await stage.mountSsd(board);
-  const repository = join(labDirectory(name), "usb", "backups");
-  mkdirSync(join(repository, ".."));
+  const repository = join(boardPaths(name, "b1").directory, "backups");
   await lab.kubectl("create secret generic backups -n kube-system --from-literal=password=rehearsal".split(" "));
   const spec = { repository, board: "b1", secretName: "backups", allowSystemDisk: true, keep: { last: 20 } };
   const schedule = { apiVersion: "bramble.io/v1", kind: "BackupSchedule", metadata: { name: "nightly" }, spec };

@@ -149,8 +149,7 @@ describe("a fleet whose voter was stolen", { tags: "long", timeout: 300_000 }, (
 
   beforeAll(async () => {
     await removeLab(name);
-    lab = await upLab({ name, boards: 5, voters: 3, bramble: true, say: () => {} });
-    mkdirSync(scratch);
+    lab = await upLab({ name, boards: 5, voters: 3, bramble: true, shared: [scratch], say: () => {} });
     await Promise.all([runPod("web", "b1"), runPod("reader", "b2"), runPod("remote", "b5")]);
     await kubectl("expose pod web --port 8080");
     const ask = "wget -q -O /dev/null http://web.default.svc.cluster.local:8080";

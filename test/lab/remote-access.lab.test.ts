@@ -2,7 +2,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -19,7 +19,7 @@ import { waitUntil } from "./wait-until.ts";
 const name = "test-remote-access";
 const scripts = join(import.meta.dirname, "../../scripts");
 const folder = join(labDirectory(name), "laptop");
-const auditLog = join(labDirectory(name), "audit.log");
+const auditLog = join(boardPaths(name, "b1").logs, "audit.log");
 const sha = (path: string) => createHash("sha256").update(readFileSync(path)).digest("hex");
 const sizeOf = (path: string) => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 const started: ChildProcessWithoutNullStreams[] = [];
@@ -64,8 +64,16 @@ describe("a board that accepts no connection", { tags: "long", timeout: 240_000 
   beforeAll(async () => {
     await removeLab(name);
     const runOptions = { b1: ["--audit-log", auditLog], b3: ["--remote-access", "none"] };
-    lab = await upLab({ name, boards: 4, voters: 3, bramble: true, systems: [], runOptions, say: () => {} });
-    mkdirSync(folder);
+    lab = await upLab({
+      name,
+      boards: 4,
+      voters: 3,
+      bramble: true,
+      systems: [],
+      runOptions,
+      shared: [folder],
+      say: () => {},
+    });
     await prepareBoard();
   });
   afterAll(async () => {

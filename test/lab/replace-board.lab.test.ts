@@ -23,7 +23,7 @@ import { brambleOf, cutPower, enterBoard, installBuild, powerOn, runOn, startBra
 import { ownBuild } from "./lab-builds.ts";
 import { loadImage } from "./lab-images.ts";
 import { administratorOf, serverOf } from "./lab-kubeconfig.ts";
-import { boardAddress } from "./lab-names.ts";
+import { boardAddress, boardPaths } from "./lab-names.ts";
 import { boardNamed, writeLabRecord } from "./lab-record.ts";
 import { addLabUser } from "./lab-user.ts";
 import { removeLab } from "./remove-lab.ts";
@@ -102,9 +102,9 @@ it("replaces a dead board from a spare card with one approval", async () => {
   await user.kubectl("set env daemonset/till VERSION=2");
   await user.kubectl("wait pvc/notes --for=condition=bramble.io/Copied --timeout=180s");
 
-  const card = join(user.folder, "bootfs");
+  const card = join(boardPaths(name, "b4").directory, "bootfs");
   changeFiles(card, { "bramble.example.yaml": "" });
-  await user.bramble(`card prepare bootfs --approval --join ${boardNamed(lab.record, "b2").address}`);
+  await user.bramble(`card prepare ${card} --approval --join ${boardNamed(lab.record, "b2").address}`);
   const [token = ""] = /BR1[\w:.]+/.exec(readFileSync(join(card, "bramble.yaml"), "utf8")) ?? [];
   const { record } = lab;
   const old = boardNamed(record, "b3");

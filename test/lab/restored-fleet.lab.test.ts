@@ -65,7 +65,7 @@ async function createApplication(app: string, board: string): Promise<void> {
 beforeAll(async () => {
   await removeLab(name);
   writeFileSync(passwordFile, "horse");
-  lab = await upLab({ name, boards: 3, voters: 1, bramble: true, say: () => {} });
+  lab = await upLab({ name, boards: 3, voters: 1, bramble: true, shared: [home], say: () => {} });
   for (const [app, board] of Object.entries(firstBoards)) await createApplication(app, board);
 }, 400_000);
 

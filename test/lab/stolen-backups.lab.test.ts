@@ -68,8 +68,7 @@ const statefulSet = {
 
 beforeAll(async () => {
   await removeLab(name);
-  lab = await upLab({ name, boards: 3, voters: 3, bramble: true, say: () => {} });
-  mkdirSync(scratch);
+  lab = await upLab({ name, boards: 3, voters: 3, bramble: true, shared: [scratch], say: () => {} });
   writeFileSync(exposed.passwordFile, "correct horse");
   writeFileSync(fresh.passwordFile, "battery staple");
   await kubectl("cordon b1 b3");

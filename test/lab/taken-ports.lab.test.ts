@@ -11,7 +11,6 @@ import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { sampleImageName } from "../../scripts/sample-image.ts";
-import { programDirectory } from "../../src/capabilities/upgrades/linux/program-directory.ts";
 import { runLongCommand } from "../../src/platform/host/run-command.ts";
 import { brambleProcess } from "./bramble-process.ts";
 import { type Lab, upLab } from "./lab.ts";
@@ -182,9 +181,6 @@ it("they answer throughout, and after an uninstall", { timeout: 600_000 }, async
   process.kill(Number(/^PPid:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]), "SIGKILL");
   process.kill(pid, "SIGTERM");
   await expect.poll(() => existsSync(`/proc/${pid}`), patiently).toBe(false);
-  // A board shares these folders with the machine, whose own installation must stay.
-  const shared = ["/usr/local/bin", "/usr/local/lib", "/var/lib/dpkg", programDirectory];
-  await shell("b1", `for folder in ${shared.join(" ")}; do [ ! -d $folder ] || mount -t tmpfs board $folder; done`);
   await shell("b1", `${brambleProgram} uninstall --yes`);
   expect(await shell("b1", "nft list tables")).not.toContain("bramble");
   const before = visits;

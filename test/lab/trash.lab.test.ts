@@ -81,7 +81,7 @@ beforeAll(async () => {
     mkdirSync(disk);
     await runCommand(["mount", "-t", "tmpfs", "-o", "size=64m", "disk", disk]);
   }
-  lab = await upLab({ name, boards: 3, voters: 1, bramble: true, say: () => {} });
+  lab = await upLab({ name, boards: 3, voters: 1, bramble: true, shared: [home], say: () => {} });
   await kubectl("cordon b1");
 });
 afterAll(async () => {

@@ -20,7 +20,10 @@ describe("the quick and the slow run", () => {
   });
 
   it("leave one fleet to the quick one", () => {
-    expect(filesOf("quick").filter((file) => file.includes(".lab."))).toEqual(["test/lab/stories.lab.test.ts"]);
+    expect(filesOf("quick").filter((file) => file.includes(".lab."))).toEqual([
+      "test/lab/own-files.lab.test.ts",
+      "test/lab/stories.lab.test.ts",
+    ]);
   });
 });
 

@@ -1,7 +1,7 @@
 /** The files that `scripts/test` leaves to `scripts/test --slow`. CI runs both. */
 export const slowFiles: readonly string[] = [
   // Each starts a fleet, whole programs or a browser of its own.
-  "test/lab/!(stories).lab.test.ts",
+  "test/lab/!(own-files|stories).lab.test.ts",
   "test/dashboard/*.browser.test.ts",
   "test/integration/{deleted-application,git-source.root,owner-returns.broker,theft-and-loss.broker}.test.ts",
   "src/daemon/{board/earlier-clock,board/relayed-paths,from-outside,moving}.root.test.ts",

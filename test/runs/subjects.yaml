@@ -101,4 +101,4 @@ slow-boards:
 tools:
   - scripts/**
   - test/{architecture,runs,support}/**
-  - test/lab/{dev,lab,routers,used-boards}.*
+  - test/lab/{dev,lab,own-files,routers,used-boards}.*

@@ -25,6 +25,9 @@ export async function profileInto(given: string, includingThisProcess: boolean):
   if (includingThisProcess) await import(`${recorder}&all`);
 }
 
+/** The folders that boards need to share with the machine. */
+export const profileFolders = (): readonly string[] => (directory === undefined ? [] : [directory]);
+
 /** Forgets what the process has done so far, such as to prepare a measurement. */
 export async function dropProfile(pid: number): Promise<void> {
   if (directory === undefined) return;

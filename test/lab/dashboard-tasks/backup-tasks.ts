@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { runLongCommand } from "../../../src/platform/host/run-command.ts";
 import { openView } from "../../dashboard/open-view.ts";
 import { brambleProgram } from "../lab-board.ts";
+import { boardPaths } from "../lab-names.ts";
 import type { Owner } from "./owner.ts";
 
 const namespace = "diary";
@@ -82,7 +83,7 @@ export function describeBackupTasks(getOwner: () => Owner): void {
     });
 
     it("sets up a backup, whose repository opens with the password that the form has shown", async () => {
-      const repository = join(home, "backups");
+      const repository = join(boardPaths(getOwner().lab.record.name, "b2").directory, "backups");
       const passwordFile = join(home, "password");
       await getOwner().doTask(async (page) => {
         await page.getByRole("link", { name: "Set up a backup" }).click();

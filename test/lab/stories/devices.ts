@@ -1,6 +1,5 @@
 /** A pod waits for its device, and runs on the board where that is plugged in. */
 
-import { mkdirSync, rmdirSync } from "node:fs";
 import { expect } from "vitest";
 import { podResource } from "../../../src/api/kinds/pod.ts";
 import type { Lab } from "../lab.ts";
@@ -16,13 +15,7 @@ const container = {
 export async function devicesStory(lab: Lab): Promise<void> {
   const user = await addLabUser(lab, "devices");
   const { namespace, client } = user;
-  const folder = `/dev/${lab.record.name}`;
-  const stick = `${folder}/stick`;
-  using stack = new DisposableStack();
-  mkdirSync(folder, { recursive: true });
-  stack.defer(() => rmdirSync(folder));
-  // Boards share the machine's `/dev`. A mount makes this folder the board's own.
-  await lab.on("b2")(["mount", "-t", "tmpfs", "-o", "mode=755", "devices", folder]);
+  const stick = "/dev/stick";
   await user.create(sampleWorkload("Deployment", "zigbee", { container }));
   await user.bramble(`devices name zigbee ${stick} --anywhere --namespaces ${namespace}`);
   await eventually(async () => {

@@ -8,7 +8,7 @@ import type { Lab } from "../lab.ts";
 import { brambleOf, installBuild, powerOn, runOn, startBramble } from "../lab-board.ts";
 import { ownBuild } from "../lab-builds.ts";
 import { waitUntilReady } from "../lab-fleet.ts";
-import { boardAddress } from "../lab-names.ts";
+import { boardAddress, boardPaths } from "../lab-names.ts";
 import { boardNamed } from "../lab-record.ts";
 import { addLabUser } from "../lab-user.ts";
 
@@ -16,7 +16,7 @@ const joinToken = /BR1\w+::/;
 
 export async function installStory(lab: Lab): Promise<void> {
   const user = await addLabUser(lab, "install");
-  const card = join(user.folder, "bootfs");
+  const card = join(boardPaths(lab.record.name, "b4").directory, "bootfs");
   const readSettings = () => readFileSync(join(card, "bramble.yaml"), "utf8");
   // This file marks a card with Bramble's own image.
   changeFiles(card, { "bramble.example.yaml": "" });
@@ -30,7 +30,7 @@ export async function installStory(lab: Lab): Promise<void> {
   };
   installBuild(record, board, ownBuild);
   const [advice] = await Promise.all([
-    user.bramble("card prepare bootfs --name b4 --label zone=shed"),
+    user.bramble(`card prepare ${card} --name b4 --label zone=shed`),
     powerOn(record, board),
   ]);
   expect(advice).toContain(`it joins the fleet ${record.name}`);
