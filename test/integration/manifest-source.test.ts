@@ -396,7 +396,7 @@ describe("Compose projects in one source", () => {
   /** The claim or path of each workload. */
   async function places(kind = "deployments"): Promise<Record<string, string>> {
     const { items } = (await fleet.api.get(`${apps}/${kind}`)).body;
-    const placeOf = ({ persistentVolumeClaim, hostPath }: Loose) => persistentVolumeClaim?.claimName ?? hostPath.path;
+    const placeOf = ({ persistentVolumeClaim }: Loose) => persistentVolumeClaim.claimName;
     return Object.fromEntries(
       items.map(({ metadata, spec }: Loose) => [metadata.name, placeOf(spec.template.spec.volumes[0])]),
     );
@@ -450,17 +450,13 @@ describe("Compose projects in one source", () => {
     expect((await getJob()).metadata.uid).not.toBe(job.metadata.uid);
   });
 
-  it("have their own folders for global services", async () => {
+  it("have their own volumes for global services", async () => {
     const global = (name: string) => ({
       [`${name}/compose.yaml`]: `services: {${name}: {image: a, volumes: [./data:/data], deploy: {mode: global}}}`,
     });
     await save({ ...global("wiki"), ...global("photos") });
     expect(await fleet.round()).toMatch(/^Synced/);
-    const folder = "/var/lib/bramble-compose/default";
-    expect(await places("daemonsets")).toEqual({
-      wiki: `${folder}/folder-data`,
-      photos: `${folder}/photos.folder-data`,
-    });
+    expect(await places("daemonsets")).toEqual({ wiki: "folder-data", photos: "photos.folder-data" });
   });
 
   it("keep a claim that an earlier release gave to both, and are told how to part", async () => {

@@ -69,7 +69,11 @@ export class SimulatedBoard {
     return this.#holder.objects;
   }
 
-  reportNode(labels: Readonly<Record<string, string>> = {}, annotations?: Readonly<Record<string, string>>): void {
+  reportNode(
+    labels: Readonly<Record<string, string>> = {},
+    annotations?: Readonly<Record<string, string>>,
+    declaredFeatures?: readonly string[],
+  ): void {
     const { node } = this.cable;
     this.#session.report({
       type: "node",
@@ -81,6 +85,7 @@ export class SimulatedBoard {
           capacity: { cpu: "4", memory: "1Gi", pods: "110" },
           allocatable: { cpu: "4", memory: "1Gi", pods: "110" },
           conditions: [{ type: "Ready", status: "True", reason: "AgentReady" }],
+          declaredFeatures,
           addresses: [{ type: "InternalIP", address: `10.99.0.${node.slice(1)}` }],
         },
       },

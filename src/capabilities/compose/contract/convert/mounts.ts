@@ -129,14 +129,21 @@ function convertVolumeMount(mount: Mount, owner: Value): Fields {
     );
   if (source !== undefined)
     warnOfUnusedDockerVolume(declared, showClaim(claim, pod, conversion.options.board), conversion);
-  // The leader creates each board's claim with that board's pod.
-  if (pod.isGlobal) return { name, mountPath, subPath, readOnly };
+  const written = source === undefined || external !== undefined ? undefined : declared.get("name");
+  if (pod.isGlobal) {
+    if (written !== undefined && conversion.options.namespace !== undefined)
+      conversion.note(
+        written,
+        `global services share no volume by its name: to share it, declare ${claim} as external in the other project`,
+      );
+    // The leader creates each board's claim with that board's pod.
+    return { name, mountPath, subPath, readOnly };
+  }
   if (source === undefined && pod.replicas > 1)
     conversion.note(
       value,
       `all replicas share the volume at ${mountPath}, on one board: to give each its own, remove this mount and name the path as a VOLUME of the image`,
     );
-  const written = source === undefined || external !== undefined ? undefined : declared.get("name");
   if (written !== undefined) {
     conversion.shared.set(claim, { name: toKubernetesName(written.text()), isExternal: false });
     if (conversion.options.namespace === undefined)

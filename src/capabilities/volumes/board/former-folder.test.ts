@@ -1,0 +1,72 @@
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { takeOverFolder } from "./former-folder.ts";
+
+const calls = { syncDirectory: async () => {} };
+const volume = "pvc-00000000-0000-0000-0000-000000000001";
+let root = "";
+let folder = "";
+let directory = "";
+
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), "bramble-former-"));
+  folder = join(root, "shop/data");
+  directory = join(root, "shop", volume);
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+function writeRows(place: string): void {
+  mkdirSync(place, { recursive: true });
+  writeFileSync(join(place, "rows"), "milk");
+}
+
+it("renames the folder, and keeps its old path working", async () => {
+  writeRows(folder);
+  const { ino } = statSync(folder);
+  await takeOverFolder(folder, directory, true, calls);
+  await takeOverFolder(folder, directory, true, calls);
+  expect([statSync(directory).ino, statSync(folder).ino]).toEqual([ino, ino]);
+  expect(readdirSync(join(root, "shop")).sort()).toEqual(["data", volume]);
+});
+
+it("goes on after a power cut between its two renames", async () => {
+  writeRows(directory);
+  symlinkSync(volume, join(root, "shop", `.link-${volume}`));
+  await takeOverFolder(folder, directory, true, calls);
+  expect(readFileSync(join(folder, "rows"), "utf8")).toBe("milk");
+});
+
+it("takes a person's link to another disk, and not that of a deleted claim", async () => {
+  writeRows(join(root, "ssd"));
+  mkdirSync(join(root, "shop"));
+  symlinkSync(join(root, "ssd"), folder);
+  await takeOverFolder(folder, directory, true, calls);
+  expect(readFileSync(join(directory, "rows"), "utf8")).toBe("milk");
+  const next = directory.replace(/1$/, "2");
+  await takeOverFolder(folder, next, true, calls);
+  expect(statSync(next, { throwIfNoEntry: false })).toBeUndefined();
+  expect(join(root, "shop", readlinkSync(folder))).toBe(next);
+});
+
+it("leaves a folder alone if the volume has had other data", async () => {
+  writeRows(folder);
+  await takeOverFolder(folder, directory, false, calls);
+  expect(readdirSync(join(root, "shop"))).toEqual(["data"]);
+});
+
+it("prepares a new card for the volume, out of other users' reach", async () => {
+  await takeOverFolder(folder, directory, false, calls);
+  expect(statSync(join(root, "shop")).mode & 0o777).toBe(0o700);
+});

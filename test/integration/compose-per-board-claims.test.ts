@@ -1,0 +1,110 @@
+/** The claims that each board has of a global service's volume, with the real controllers and scheduler. */
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { ownFeatures } from "../../src/api/declared-features.ts";
+import { persistentVolumeResource } from "../../src/api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
+import { podResource } from "../../src/api/kinds/pod.ts";
+import { claimsOfPod } from "../../src/api/pod-claims.ts";
+import { SmallFleet } from "../support/boards/small-fleet.ts";
+import { converted } from "../support/capabilities/compose/contract/converted.ts";
+
+let fleet: SmallFleet;
+
+beforeEach(async () => {
+  fleet = await SmallFleet.start(["b1", "b2"]);
+  await fleet.pass(500);
+});
+afterEach(() => fleet.stop());
+
+async function upgrade(board: string, annotations?: Record<string, string>): Promise<void> {
+  fleet.boards.get(board)?.reportNode({}, annotations, ownFeatures);
+  await fleet.pass(200);
+}
+
+/** With `isFormer`, the template is that of release 0.9.0. */
+async function apply(image: string, { isFormer = false, project = "shop" } = {}): Promise<void> {
+  const file = `name: ${project}\nservices: {db: {image: "${image}", volumes: [data:/data], deploy: {mode: global}}}\nvolumes: {data: }`;
+  const set = converted(file, { namespace: "default" }).find("DaemonSet", "db");
+  if (isFormer) {
+    const hostPath = { path: "/var/lib/bramble-compose/default/data", type: "DirectoryOrCreate" };
+    set.spec.template.spec.volumes = [{ name: "data", hostPath }];
+    set.spec.template.metadata.annotations = undefined;
+  }
+  const path = "/apis/apps/v1/namespaces/default/daemonsets/db?fieldManager=test";
+  const reply = await fleet.test.send("PATCH", path, set, "application/apply-patch+yaml");
+  expect(reply.status, reply.body.message).toBeLessThan(300);
+}
+
+const pods = async () => (await fleet.client.list(podResource, { namespace: "default" })).items;
+const claims = async () => (await fleet.client.list(persistentVolumeClaimResource)).items;
+const volumes = async () => (await fleet.client.list(persistentVolumeResource)).items;
+
+async function waitForPods(...expected: string[]): Promise<void> {
+  const describe = async () =>
+    (await pods())
+      .filter(({ status }) => status.phase === "Running")
+      .map((pod) => [pod.spec.nodeName, pod.spec.containers[0]?.image, ...claimsOfPod(pod).map(({ name }) => name)])
+      .map((words) => words.join(" "))
+      .sort();
+  await fleet.until(`${expected}`, async () => `${await describe()}` === `${expected}`);
+}
+
+it("gives each board its own claim, which updates and a renamed project keep, and then writes nothing", async () => {
+  await upgrade("b1");
+  await upgrade("b2");
+  await apply("db:1");
+  await waitForPods("b1 db:1 data.b1", "b2 db:1 data.b2");
+  await fleet.changeLeader();
+  await apply("db:2", { project: "store" });
+  await waitForPods("b1 db:2 data.b1", "b2 db:2 data.b2");
+  expect((await claims()).map(({ metadata, status }) => [metadata.labels, status.phase])).toEqual(
+    ["b1", "b2"].map((board) => [
+      { "bramble.io/own-board": board, "bramble.io/compose-project": "default.store" },
+      "Bound",
+    ]),
+  );
+  await fleet.pass(2_000);
+  const { transactions } = fleet.test.store;
+  await fleet.pass(20_000);
+  expect(fleet.test.store.transactions).toBe(transactions);
+});
+
+it("gives a running pod of 0.9.0 the claim once its board has taken the folder over", async () => {
+  await apply("db:1", { isFormer: true });
+  await waitForPods("b1 db:1", "b2 db:1");
+  const uids = (await pods()).map(({ metadata }) => metadata.uid);
+  await upgrade("b1", { "bramble.io/former-folders": "default" });
+  await fleet.until("b1 has a volume", async () => (await volumes()).length > 0);
+  await fleet.pass(2_000);
+  const [volume] = await volumes();
+  const { name = "" } = volume?.metadata ?? {};
+  expect(volume?.spec.local?.path).toBe(`/var/lib/bramble-compose/default/${name}`);
+  await waitForPods("b1 db:1", "b2 db:1");
+
+  await upgrade("b1", { "bramble.io/volumes": JSON.stringify({ created: [name] }) });
+  await waitForPods("b1 db:1 data.b1", "b2 db:1");
+  expect((await pods()).map(({ metadata }) => metadata.uid)).toEqual(uids);
+  expect(await claims()).toHaveLength(1);
+});
+
+it("keeps the pod of a board that cannot say where its data is, until that is upgraded", async () => {
+  await apply("db:1", { isFormer: true });
+  await waitForPods("b1 db:1", "b2 db:1");
+  await upgrade("b1");
+  await apply("db:2");
+  await waitForPods("b1 db:2 data.b1", "b2 db:1");
+  await fleet.pass(15_000);
+  await waitForPods("b1 db:2 data.b1", "b2 db:1");
+  await upgrade("b2", { "bramble.io/former-folders": "default" });
+  await waitForPods("b1 db:2 data.b1", "b2 db:2 data.b2");
+});
+
+it("lets no other change of a pod's volumes pass", async () => {
+  await apply("db:1", { isFormer: true });
+  await waitForPods("b1 db:1", "b2 db:1");
+  const [pod] = (await pods()).filter(({ spec }) => spec.nodeName === "b1");
+  const patch = { spec: { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data.b2" } }] } };
+  await expect(fleet.client.mergePatch(podResource, pod?.metadata ?? { name: "" }, patch)).rejects.toThrow(
+    "pod updates may not change",
+  );
+});
