@@ -81,7 +81,7 @@ it("returns from the trash, also on a board that is off during `down -v` and the
   await switchOff("b3");
   await user.bramble("compose down -v");
   await expect.poll(listClaims, soon).toBe("");
-  await expect.poll(() => user.bramble("volume trash list"), soon).toMatch(/conf\.b1[^]*conf\.b2|conf\.b2[^]*conf\.b1/);
+  await expect.poll(() => user.bramble("volume trash list"), soon).toMatch(/(conf\.b[12].*){2}/s);
   await user.bramble("volume trash restore app/shop");
   await expect.poll(() => readVolume("b2"), soon).toBe("seed b2 b2 b2");
   await lab.start("b3");
