@@ -1,6 +1,8 @@
 /** Computes a board's published measurements from its readings. Pure. */
 
 import { epochMs, type FleetDate, type KernelDate, kernelDate, kernelMs, msBetween } from "../../lib/dates.ts";
+import { sameJson } from "../../lib/same-json.ts";
+import type { BoardTelemetry, VolumeUse } from "../../protocol/telemetry/carriers.ts";
 import type { BoardConnection, NodeMesh, NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
 import type { BoardReading, PeerTraffic } from "./ports.ts";
 
@@ -68,6 +70,33 @@ export function steadyConnection(read: BoardConnection, reported: BoardConnectio
   const before = reported?.network === read.network ? reported?.signalDbm : undefined;
   const isNear = before !== undefined && Math.abs(read.signalDbm - before) < signalStepDb;
   return { ...read, signalDbm: isNear ? before : signalStepDb * Math.round(read.signalDbm / signalStepDb) };
+}
+
+/** Keeps a volume's reported figures until one of them is a hundredth away, because a disk's free space wavers all the time. */
+export function steadyVolumes(read: readonly VolumeUse[], reported: readonly VolumeUse[]): VolumeUse[] {
+  const known = new Map(reported.map((use) => [use.volume, use]));
+  const isNear = (value: number, before: number) => Math.abs(value - before) <= before / 100;
+  return read.map((use) => {
+    const before = known.get(use.volume);
+    return before && isNear(use.usedBytes, before.usedBytes) && isNear(use.freeBytes, before.freeBytes) ? before : use;
+  });
+}
+
+export type SteadyMeasurements = Pick<BoardTelemetry, "connection" | "ports" | "volumes">;
+
+/** Keeps what has changed, and with `isRepeatDue` all that is not empty. Voters remember the rest. */
+export function pickNews(
+  now: SteadyMeasurements,
+  before: SteadyMeasurements,
+  isRepeatDue: boolean,
+): SteadyMeasurements {
+  const pick = <T>(value: T, known: T) =>
+    !sameJson(value, known) || (isRepeatDue && !sameJson(value, [])) ? value : undefined;
+  return {
+    connection: pick(now.connection, before.connection),
+    ports: pick(now.ports, before.ports),
+    volumes: pick(now.volumes, before.volumes),
+  };
 }
 
 /** Returns the CPU's busy share between two readings; undefined if no time has passed or the counters were reset. */

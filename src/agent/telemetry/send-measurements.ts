@@ -6,12 +6,18 @@
 import type { Environment } from "../../client/controller.ts";
 import { kernelNow } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { sameJson } from "../../lib/same-json.ts";
 import type { BridgeTelemetry } from "../../protocol/telemetry/bridge-telemetry.ts";
 import type { BoardTelemetry, HomeTelemetryCarrier, PodUsage, VolumeUse } from "../../protocol/telemetry/carriers.ts";
-import type { BoardConnection, DiskWrites, UplinkUse } from "../../protocol/telemetry/node-telemetry.ts";
+import type { DiskWrites, UplinkUse } from "../../protocol/telemetry/node-telemetry.ts";
 import type { PodPorts } from "../../protocol/telemetry/open-ports.ts";
-import { meshMetrics, nodeMetrics, steadyConnection } from "./plan.ts";
+import {
+  meshMetrics,
+  nodeMetrics,
+  pickNews,
+  type SteadyMeasurements,
+  steadyConnection,
+  steadyVolumes,
+} from "./plan.ts";
 import type { BoardGauge, BoardReading, ConnectionGauge, MeshGauge } from "./ports.ts";
 
 export interface MeasurementSenderOptions extends Environment {
@@ -40,7 +46,8 @@ export class MeasurementSender {
   readonly #options: MeasurementSenderOptions;
   readonly #signal: AbortSignal;
   #before: BoardReading | undefined;
-  #connection: BoardConnection | undefined;
+  /** The measurements that seldom change, as they were last sent. */
+  #steady: SteadyMeasurements = { connection: undefined, ports: [], volumes: [] };
   #round = 0;
   #cancel = () => {};
   #isUnderWay = false;
@@ -100,7 +107,7 @@ export class MeasurementSender {
     // A message may be lost, and another voter may have restarted.
     const isRepeatDue = this.#round < meshEvery || this.#round % uplinkEvery === 0;
     this.#round += 1;
-    const connection = await this.#readConnectionNews(isRepeatDue);
+    const connection = await this.#options.connection?.();
     // This may take a moment, which must not count as a difference between the clocks.
     const ports = (await this.#options.ports?.()) ?? [];
     const usage = (await this.#options.usage?.()) ?? [];
@@ -109,6 +116,12 @@ export class MeasurementSender {
     const metrics = nodeMetrics(reading, this.#before, { pods: podCount(), ...dates });
     this.#before = reading;
     const volumes = (await this.#options.volumes?.()) ?? [];
+    const before = this.#steady;
+    this.#steady = {
+      connection: connection && steadyConnection(connection, before.connection),
+      ports,
+      volumes: steadyVolumes(volumes, before.volumes),
+    };
     const bridges = this.#options.bridges?.() ?? [];
     const diskWrites = this.#options.diskWrites?.();
     const jobsMark = this.#options.jobsMark?.();
@@ -117,19 +130,12 @@ export class MeasurementSender {
       ...(bridges.length > 0 && { bridges: { measured: metrics.measured, bridges } }),
       ...(peers !== undefined && { mesh: meshMetrics(peers, dates) }),
       ...(uplink !== undefined && { uplink }),
-      ...(connection !== undefined && { connection }),
-      ...(volumes.length > 0 && { volumes: [...volumes] }),
-      ...(ports.length > 0 && { ports }),
+      ...pickNews(this.#steady, before, isRepeatDue),
+      // An alarm rests on these, so a voter that has restarted gets them sooner.
+      ...(withMesh && ports.length > 0 && { ports }),
       ...(usage.length > 0 && { usage }),
       ...(jobsMark !== undefined && { jobsMark }),
     };
-  }
-
-  async #readConnectionNews(isRepeatDue: boolean): Promise<BoardConnection | undefined> {
-    const read = await this.#options.connection?.();
-    const before = this.#connection;
-    this.#connection = read && steadyConnection(read, before);
-    return isRepeatDue || !sameJson(this.#connection, before) ? this.#connection : undefined;
   }
 }
 

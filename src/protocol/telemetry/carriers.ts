@@ -38,14 +38,14 @@ export type PodUsage = z.infer<typeof podUsageSchema>;
 export const boardTelemetrySchema = z.object({
   metrics: nodeMetricsSchema.optional(),
   mesh: nodeMeshSchema.optional(),
-  /** The disk usage of volumes. Sent with `metrics`; absent on a board without volumes. */
+  /** The disk usage of volumes. Sent as seldom as `connection`. */
   volumes: z.array(volumeUseSchema).max(10_000).optional(),
   uplink: uplinkUseSchema.optional(),
   /** Sent with `metrics` when it has changed, and seldom otherwise. Voters add the latest one to each `metrics`. */
   connection: boardConnectionSchema.optional(),
   /** Sent with `metrics`; absent on a board where no MqttBridge runs. */
   bridges: nodeBridgesSchema.optional(),
-  /** Sent with `metrics`. The ports of a pod that is not listed are unknown. */
+  /** Sent with `mesh`, and when they have changed. The ports of a pod that is not listed are unknown. */
   ports: z.array(podPortsSchema).max(10_000).optional(),
   /** Sent with `metrics`, for the pods that run. */
   usage: z.array(podUsageSchema).max(10_000).optional(),

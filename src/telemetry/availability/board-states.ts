@@ -133,7 +133,7 @@ export class BoardStates {
   }
 
   #storeTelemetry(board: string, telemetry: BoardTelemetry): void {
-    const { metrics, mesh, volumes, bridges, ports, uplink, downloads, copies } = telemetry;
+    const { metrics, mesh, bridges, uplink, downloads, copies } = telemetry;
     if (copies !== undefined) {
       this.#copies.set(board, { ages: copies, heardMs: this.#options.clock.monotonicMs() });
       this.#options.onCopies?.(copies);
@@ -141,7 +141,7 @@ export class BoardStates {
     }
     const before = this.#telemetry.get(board);
     const heardMs = epochMs(this.#options.clock.now());
-    const { connection = before?.metrics?.connection } = telemetry;
+    const { connection = before?.metrics?.connection, volumes = before?.volumes, ports = before?.ports } = telemetry;
     this.#telemetry.set(board, {
       ...before,
       ...(metrics && { metrics: { ...metrics, ...(connection && { connection }) }, volumes, bridges, ports }),
