@@ -1,9 +1,11 @@
 /** What topics and problems say about an application's data, from an API server in this process. */
+
 import { expect, it, onTestFinished } from "vitest";
 import { composeProjectLabel } from "../../src/api/rules/applications/application-ref.ts";
 import { runtimeTimeZone } from "../../src/api/rules/cron-job/time-zone.ts";
 import { restoreAnnotations } from "../../src/capabilities/backups/contract/restoring.ts";
 import { backupsTelemetry } from "../../src/capabilities/backups/leader/backups-telemetry.ts";
+import { runReader } from "../../src/capabilities/board-jobs/contract/run-data.ts";
 import { composeTelemetry } from "../../src/capabilities/compose/leader/compose-telemetry.ts";
 import { volumesTelemetry } from "../../src/capabilities/volumes/leader/telemetry/volumes-telemetry.ts";
 import { ApiClient } from "../../src/client/api-client.ts";
@@ -49,7 +51,7 @@ async function startFleet() {
       boards: { ...boards, onTelemetry: (handler) => handlers.push(handler) },
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
       timeZones: runtimeTimeZone,
-      extensions: [composeTelemetry, volumesTelemetry, backupsTelemetry],
+      extensions: [composeTelemetry, volumesTelemetry, (context) => backupsTelemetry(context, runReader)],
       facts: () => ({ leadership: { term: 1 }, voters: [] }),
       onFactsChange: () => ignore,
     },

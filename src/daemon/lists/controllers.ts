@@ -2,6 +2,7 @@
 
 import { applicationsLeader } from "../../capabilities/applications/leader/reconcile.ts";
 import { backupsLeader } from "../../capabilities/backups/linux/backups-leader.ts";
+import { runReader } from "../../capabilities/board-jobs/contract/run-data.ts";
 import { boardSettingsLeader, createTrialCheck } from "../../capabilities/board-settings/leader/reconcile.ts";
 import { bridgesLeader } from "../../capabilities/bridges/leader/reconcile.ts";
 import { composeLeader } from "../../capabilities/compose/leader/compose-leader.ts";
@@ -41,7 +42,7 @@ export const leaderExtensions: readonly ((leader: Leader) => ControllerExtension
   (leader) => imagesLeader(leader, createImageLookUp(readBoardSecret)),
   (leader) => updatesLeader(leader, openRegistryReader, () => leader.replicated.members.map(({ node }) => node)),
   sourcesLeader,
-  (leader) => backupsLeader(leader, findRepositoryExposure),
+  (leader) => backupsLeader(leader, findRepositoryExposure, runReader),
   bridgesLeader,
   (leader) => upgradesLeader(leader, createTrialCheck(leader)),
   (leader) => boardSettingsLeader(leader, () => listVoters(leader)),

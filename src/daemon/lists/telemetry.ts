@@ -1,6 +1,7 @@
 /** The extensions of the public MQTT topics. Problems in `attention`, and added fields, appear in this order. */
 
 import { backupsTelemetry } from "../../capabilities/backups/leader/backups-telemetry.ts";
+import { runReader } from "../../capabilities/board-jobs/contract/run-data.ts";
 import { boardSettingsTelemetry } from "../../capabilities/board-settings/leader/telemetry/board-settings-telemetry.ts";
 import { bridgesTelemetry } from "../../capabilities/bridges/leader/bridges-telemetry.ts";
 import { composeTelemetry } from "../../capabilities/compose/leader/compose-telemetry.ts";
@@ -30,7 +31,7 @@ export const telemetryExtensions: readonly TelemetryExtension[] = [
   sitesTelemetry,
   ingressTelemetry,
   sourcesTelemetry,
-  backupsTelemetry,
+  (context) => backupsTelemetry(context, runReader),
   upgradesTelemetry,
   boardSettingsTelemetry,
   theftTelemetry,

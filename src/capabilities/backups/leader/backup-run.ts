@@ -4,7 +4,6 @@ import type { Namespace } from "../../../api/kinds/namespace.ts";
 import type { Node } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
 import { findCondition, withCondition } from "../../../api/meta/condition.ts";
 import { formatTime, parseTime } from "../../../api/meta/time.ts";
 import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
@@ -14,6 +13,7 @@ import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { epochMs } from "../../../lib/dates.ts";
 import { copyEmptyAnnotation } from "../../volumes/contract/copy-settings.ts";
+import type { DataUsers } from "../../volumes/contract/data-users.ts";
 import { restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
   type Backup,
@@ -67,7 +67,7 @@ export interface RunContext {
   readonly ports: BackupPorts;
   readonly claims: ObjectCache<PersistentVolumeClaim>;
   readonly volumes: ObjectCache<PersistentVolume>;
-  readonly pods: ObjectCache<Pod>;
+  readonly pods: DataUsers;
   readonly ties: ClaimTies;
   readonly nodes: ObjectCache<Node>;
   readonly namespaces: ObjectCache<Namespace>;

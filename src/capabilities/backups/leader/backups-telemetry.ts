@@ -2,11 +2,13 @@
 
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { PathOverview } from "../../../protocol/telemetry/overview.ts";
-import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import type { ExtensionContext, TelemetryAdditions } from "../../../telemetry/extension.ts";
 import { ageOf, offlineAge } from "../../../telemetry/overview.ts";
 import type { FleetView } from "../../../telemetry/topics/fleet-view.ts";
 import { claimTopic, podTopic } from "../../../telemetry/topics/topic-of.ts";
+import { joinDataUsers, type RunReader } from "../../volumes/contract/data-users.ts";
 import { findManualVolumePaths, writableHostPaths } from "../../volumes/contract/host-paths.ts";
 import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
 import { lastClaimBackupTime, lastPathBackupTime } from "../contract/claim-backup.ts";
@@ -20,9 +22,13 @@ import {
   listAwaitedBoards,
 } from "./backup-troubles.ts";
 
-export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
+export function backupsTelemetry<T extends ApiObject>(
+  { informers, follow }: ExtensionContext,
+  runs: RunReader<T>,
+): TelemetryAdditions {
   const pods = informers.for(podResource).cache;
   const claims = informers.for(persistentVolumeClaimResource).cache;
+  const users = joinDataUsers(runs, { pods, claims, owners: follow(runs.resource) });
   const schedules = follow(backupScheduleResource, function* ({ status }) {
     for (const claim of status.claims ?? []) yield claimTopic(claim);
     if ((status.hostPaths ?? []).length === 0) return;
@@ -54,7 +60,7 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
         ...backupAgeField(lastClaimBackupTime(claim, volume, pods.values(), schedules.list()), view),
       };
     },
-    overviewFields: (view) => ({ paths: summarizeHostPaths(pods.values(), schedules.list(), view) }),
+    overviewFields: (view) => ({ paths: summarizeHostPaths(users.values(), schedules.list(), view) }),
     findInFleet(found, { nowMs, volumes, allClaims = [] }) {
       for (const claim of allClaims)
         found.add(`search.${claim.metadata.namespace}.${claim.metadata.name}`, findSearchProblem(claim));
@@ -70,7 +76,7 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
       }
     },
   };
-};
+}
 
 function summarizeHostPaths(
   pods: Iterable<Pod>,

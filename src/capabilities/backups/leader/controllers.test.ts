@@ -12,6 +12,7 @@ import { runControllers } from "../../../controllers/start-controllers.ts";
 import { epochMs, fleetDate } from "../../../lib/dates.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { seededRandom } from "../../../lib/random.ts";
+import { runReader } from "../../board-jobs/contract/run-data.ts";
 import { backupHoldings } from "../../theft/contract/holdings/backup-holdings.ts";
 import { theftRecord, toExposure, unknownHolding } from "../../theft/contract/theft-record.ts";
 import { findRepositoryExposure } from "../../theft/leader/exposed-repository.ts";
@@ -147,7 +148,7 @@ beforeEach(async () => {
   void runControllers(
     context,
     [
-      backupScheduleController(context, ports, findRepositoryExposure),
+      backupScheduleController(context, ports, findRepositoryExposure, runReader),
       claimRestoreController(context, ports),
       pathRestoreController(context, ports),
       claimOperationsController(context, boards),

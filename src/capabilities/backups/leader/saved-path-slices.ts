@@ -46,10 +46,11 @@ export const savedPathSlices: SliceExtension = ({ informers, touchAll }) => {
   function belongsTo(pod: Pod, saved: PathInBackup, board: string): boolean {
     if (!mounts(pod, saved)) return false;
     if (saved.board === board) return true;
-    // A DaemonSet's pod, or a further replica, has data of its own on each board.
+    // A pod of a DaemonSet or a BoardJob, or a further replica, has data of its own on each board.
     const staysThere = (other: Pod) =>
       other.spec.nodeName === saved.board && !isTerminating(other) && !isPodFinished(other) && mounts(other, saved);
-    return controllerOf(pod)?.kind !== "DaemonSet" && !Array.from(pods.values()).some(staysThere);
+    const isOnEachBoard = ["DaemonSet", "BoardJob"].includes(controllerOf(pod)?.kind ?? "");
+    return !isOnEachBoard && !Array.from(pods.values()).some(staysThere);
   }
 
   function toSavedPath({ path, board, schedule }: PathInBackup, to: string): SavedPath {

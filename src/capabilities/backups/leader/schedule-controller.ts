@@ -7,6 +7,7 @@ import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-vol
 import { podResource } from "../../../api/kinds/pod.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import { findCondition, withCondition } from "../../../api/meta/condition.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { type Controller, done, type Outcome } from "../../../client/controller.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
@@ -16,6 +17,7 @@ import { cacheClaimTies } from "../../../controllers/cached-claim-ties.ts";
 import { epochMs } from "../../../lib/dates.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
+import { joinDataUsers, type RunReader } from "../../volumes/contract/data-users.ts";
 import {
   type BackupSchedule,
   backedUpCondition,
@@ -41,16 +43,18 @@ const searchMsMax = 180_000;
 /** The earliest plausible time. A clock that shows less has been reset, even if it was synchronized before. */
 const earliestMs = Date.UTC(2020, 0, 1);
 
-export function backupScheduleController(
+export function backupScheduleController<T extends ApiObject>(
   context: ControllerContext,
   ports: BackupPorts,
   findExposure: FindExposure,
+  runReader: RunReader<T>,
 ): Controller {
   const { client, informers, clock } = context;
   const schedules = informers.for(backupScheduleResource);
   const claims = informers.for(persistentVolumeClaimResource);
   const volumes = informers.for(persistentVolumeResource);
-  const pods = informers.for(podResource);
+  const owners = informers.for(runReader.resource).cache;
+  const pods = joinDataUsers(runReader, { pods: informers.for(podResource).cache, claims: claims.cache, owners });
   const ties = cacheClaimTies(informers);
   const nodes = informers.for(nodeResource);
   const namespaces = informers.for(namespaceResource);
@@ -101,7 +105,7 @@ export function backupScheduleController(
     const caches = {
       claims: claims.cache,
       volumes: volumes.cache,
-      pods: pods.cache,
+      pods,
       nodes: nodes.cache,
       namespaces: namespaces.cache,
     };

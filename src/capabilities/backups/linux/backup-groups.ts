@@ -60,10 +60,13 @@ export async function saveGroup(
 export function restorePaths(
   restic: Restic,
   job: JobOf<"restorePaths">,
-  { directories }: VolumeAccess,
+  volumes: VolumeAccess,
   signal: AbortSignal,
 ): Promise<JobResult<"restorePaths">> {
+  const { directories } = volumes;
+  const paths = job.paths.map(({ path }) => path);
   return pathRestores.run(async () => {
+    using hold = await volumes.holdPaths(paths, signal);
     await using clearing = new AsyncDisposableStack();
     const arrived = [];
     for (const chosen of job.paths) {
@@ -76,7 +79,7 @@ export function restorePaths(
       const place = stagingDirectory(found);
       // A missing parent may belong on a disk that is not mounted. It is created only in place of a pod that waits for
       // the path, and whose message has named that cause.
-      if (job.createsParents === true) await makeDirectory(dirname(place), 0o755);
+      if (job.createsParents === true || hold.isAwaited) await makeDirectory(dirname(place), 0o755);
       if (!(await pathExists(dirname(place))))
         throw new BackupError(
           "DiskMissing",

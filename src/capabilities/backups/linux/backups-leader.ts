@@ -1,5 +1,6 @@
 /** Gives the controllers of backups the boards' streams, the fleet's time and its state. */
 
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { writeSnapshot } from "../../../apiserver/operations/write-snapshot.ts";
 import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
 import type { Leader } from "../../../platform/board/leader.ts";
@@ -7,6 +8,7 @@ import { sendInChunks } from "../../../platform/host/large-files.ts";
 import { bramble } from "../../../platform/host/release.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
+import type { RunReader } from "../../volumes/contract/data-users.ts";
 import { toAuthorityId } from "../contract/backup-catalogue.ts";
 import { backupScheduling } from "../contract/data-search.ts";
 import { pathRestoreController } from "../leader/path-restore-controller.ts";
@@ -15,11 +17,15 @@ import { claimRestoreController } from "../leader/restore-controller.ts";
 import { backupScheduleController } from "../leader/schedule-controller.ts";
 import { dataSearchController } from "../leader/search/reconcile.ts";
 
-export function backupsLeader(leader: Leader, findExposure: FindExposure): ControllerExtension & SchedulerExtension {
+export function backupsLeader<T extends ApiObject>(
+  leader: Leader,
+  findExposure: FindExposure,
+  runs: RunReader<T>,
+): ControllerExtension & SchedulerExtension {
   const ports = backupPorts(leader);
   return {
     controllers: [
-      backupScheduleController(leader, ports, findExposure),
+      backupScheduleController(leader, ports, findExposure, runs),
       claimRestoreController(leader, ports),
       pathRestoreController(leader, ports),
       dataSearchController(leader),

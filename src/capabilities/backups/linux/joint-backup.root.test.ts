@@ -1,4 +1,5 @@
 /** The leader saves a project whose two claims are on two boards, with real streams and the real restic. */
+
 import { mkdtemp, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,6 +18,7 @@ import { seededRandom } from "../../../lib/random.ts";
 import { removeTree } from "../../../platform/host/volumes/remove-tree.ts";
 import { type BoardStream, BoardStreamError, type StreamRequest } from "../../../protocol/board-stream.ts";
 import { StreamEndpoint } from "../../../protocol/board-streams/stream-endpoint.ts";
+import { runReader } from "../../board-jobs/contract/run-data.ts";
 import { areSavedAtOneMoment, parseBackups } from "../contract/backup-catalogue.ts";
 import { backupScheduleController } from "../leader/schedule-controller.ts";
 import { listSnapshots } from "./restic/repository-work.ts";
@@ -130,7 +132,7 @@ beforeEach(async () => {
     timeMs: () => api.clock.nowMs(),
     takeState: async () => ({ parts: [Buffer.from("state")], keys: undefined }),
   };
-  void runControllers(context, [backupScheduleController(context, ports, () => undefined)], ending.signal);
+  void runControllers(context, [backupScheduleController(context, ports, () => undefined, runReader)], ending.signal);
 });
 
 afterEach(async () => {

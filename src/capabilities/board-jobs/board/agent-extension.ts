@@ -1,5 +1,8 @@
 /** Adds the runs of BoardJobs to the agent's pods. Their code is loaded only if the slice has a job. */
+
 import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
+import { StepError } from "../../../agent/pod/step-error.ts";
+import { isRunPod } from "../../../agent/slice/run-pods.ts";
 import { Lazy } from "../../../lib/lazy.ts";
 import type { BoardJobSummary } from "../../../protocol/board-job-summary.ts";
 import type { BoardJobs, BoardJobsOptions } from "./board-jobs.ts";
@@ -24,6 +27,7 @@ export function boardJobsExtension(host: ExtensionHost, options: BoardJobsOption
     return jobs;
   });
   const isNeeded = () => board.desired.slice.value.objects.some(({ kind }) => kind === "BoardJob");
+  options.holds.changes.subscribe(() => jobs?.wake());
   return {
     async start() {
       if (isNeeded()) await work.get();
@@ -36,8 +40,14 @@ export function boardJobsExtension(host: ExtensionHost, options: BoardJobsOption
     mustWait: (pod, other) =>
       other.isEnding && other.workload === pod.workload && jobs?.findRunner(pod.uid) !== undefined,
     neededImages: () => jobs?.runners.flatMap(({ neededImages }) => neededImages) ?? [],
+    async checkVolumes({ metadata }) {
+      jobs?.findRunner(metadata.uid)?.requireData();
+    },
     async prepareContainer({ pod }) {
-      await jobs?.findRunner(pod.metadata.uid)?.prepareStart();
+      if (!isRunPod(pod)) return undefined;
+      const runner = jobs?.findRunner(pod.metadata.uid);
+      if (runner === undefined) throw new StepError("Interrupted", "the run has ended", { isPassing: true });
+      await runner.prepareStart();
       return undefined;
     },
     beforeStop: (pod) =>

@@ -1,10 +1,12 @@
 /** Runs the BoardJobs of the board's slice, and keeps the reports about them. */
+
 import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import type { BoardJobSummary } from "../../../protocol/board-job-summary.ts";
 import { sliceKey } from "../../../protocol/board-link.ts";
+import type { RunHolds } from "../../volumes/contract/run-holds.ts";
 import { sliceOrderKind, sliceOrderSchema } from "../contract/slice-order.ts";
 import { type BoardTime, JobRunner, type RunnerContext } from "./job-runner.ts";
 import { ReportBook } from "./report-book.ts";
@@ -27,6 +29,7 @@ const failure: Fault = {
 
 export interface BoardJobsOptions {
   readonly time: BoardTime;
+  readonly holds: RunHolds;
   /** Called with the mark of the reports whenever they may have changed. */
   readonly onMark: (mark: string | undefined) => void;
 }
@@ -51,7 +54,14 @@ export class BoardJobs {
     const wake = () => this.wake();
     this.reports = new ReportBook(process);
     this.#options = options;
-    this.#context = { host, time: options.time, process, processStartMs: clock.monotonicMs(), wake };
+    this.#context = {
+      host,
+      time: options.time,
+      holds: options.holds,
+      process,
+      processStartMs: clock.monotonicMs(),
+      wake,
+    };
     this.#loop = new PartLoop({ name: "board-jobs", failure, reconcile: () => this.#reconcile() }, host.board);
     for (const [uid, job] of saved) this.#runners.set(uid, new JobRunner(uid, job, this.#context));
   }

@@ -1,4 +1,5 @@
 /** Carries out the plans for one BoardJob: gives the agent a pod for each run, and notes how it has ended. */
+
 import { planAdmission } from "../../../agent/admission/plan.ts";
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import { EventRecorder } from "../../../agent/events/event-recorder.ts";
@@ -11,8 +12,10 @@ import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
 import { epochMs } from "../../../lib/dates.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import type { RunHold, RunHolds } from "../../volumes/contract/run-holds.ts";
 import type { JobReport } from "../contract/run.ts";
 import { modelPodName, type SliceOrder } from "../contract/slice-order.ts";
+import { findDataObstacle } from "./find-data-obstacle.ts";
 import { JobImages, type Lack } from "./job-images.ts";
 import { localTimes } from "./local-times.ts";
 import { needsSaving, type Plan, planJob } from "./plan.ts";
@@ -30,6 +33,7 @@ export interface BoardTime {
 export interface RunnerContext {
   readonly host: ExtensionHost;
   readonly time: BoardTime;
+  readonly holds: RunHolds;
   /** Tells this process from earlier ones. */
   readonly process: string;
   readonly processStartMs: number;
@@ -47,6 +51,8 @@ export class JobRunner {
   /** What is on the disk. A run gets there only when its first container starts, so a power cut before leaves it due. */
   #saved: SavedJob | undefined;
   #isRunOnDisk: boolean;
+  /** The record from before the run, until a container of the run is about to start. */
+  #recordBeforeRun: JobRecord | undefined;
   #status: PodStatus | undefined;
   /** In monotonic time. */
   #begunMs = 0;
@@ -108,9 +114,21 @@ export class JobRunner {
     this.#context.wake();
   }
 
+  /** Throws `StepError` while the run's data is held. */
+  requireData(): void {
+    const hold = this.pod && this.#findHold(this.pod);
+    if (hold !== undefined) throw new StepError("FailedMount", hold.message, { isPassing: true });
+  }
+
+  #findHold(pod: Pod): RunHold | undefined {
+    return findDataObstacle(pod, this.podContext.slice()) ?? this.#context.holds.find(pod);
+  }
+
   /** Called before each container of the run starts. Throws `StepError` if it must not. */
   async prepareStart(): Promise<void> {
     if (this.isCutOff) throw new StepError("Interrupted", "the run was cut off");
+    this.requireData();
+    this.#recordBeforeRun = undefined;
     if (this.#isRunOnDisk) return;
     await this.#save().catch((cause: unknown) => {
       throw new StepError("RunNotRecorded", messageOf(cause), { cause });
@@ -141,6 +159,7 @@ export class JobRunner {
   }
 
   async #follow(order: SliceOrder | undefined): Promise<number> {
+    this.#withdrawRunIfHeld();
     await this.#endRunIfOver(order);
     if (order === undefined) return this.#setAside();
     const plan = this.#plan(order);
@@ -198,7 +217,10 @@ export class JobRunner {
 
   #findLack(version: string): Lack | undefined {
     if (this.#model === undefined) return { message: "the board cannot read the job's pod; upgrade the board" };
-    return this.#images.fetch(this.#model, version);
+    const lack = this.#images.fetch(this.#model, version);
+    const hold = this.#findHold({ ...this.#model, spec: { ...this.#model.spec, nodeName: this.podContext.node } });
+    // A pause is too short for a report.
+    return hold?.stopsRuns ? { message: hold.message } : (lack ?? (hold && { message: hold.message, isPassing: true }));
   }
 
   async #begin({ metadata, spec }: SliceOrder, model: Pod, begun: JobRecord): Promise<void> {
@@ -207,6 +229,7 @@ export class JobRunner {
     const run = findRunning(begun);
     if (run === undefined) return;
     const pod = makeRunPod(model, metadata.name, run, node, `${random.below(2 ** 32).toString(16)}-${process}`);
+    this.#recordBeforeRun = this.#record;
     this.#record = begun;
     this.#current = { pod, bootId: host.board.facts.bootId, limitMs: spec.activeDeadlineSeconds * 1_000 };
     this.#isRunOnDisk = false;
@@ -217,6 +240,20 @@ export class JobRunner {
       own?.status.allocatable === undefined ? [] : planAdmission(own, others, [pod], host.board.facts).values();
     if (refusal !== undefined) await this.#endRun({ outcome: "Failed", message: refusal.message });
     else host.readSliceAgain();
+  }
+
+  /** A run that has started no container is due again when its data is free. */
+  #withdrawRunIfHeld(): void {
+    if (this.#recordBeforeRun === undefined || this.pod === undefined || this.#findHold(this.pod) === undefined) return;
+    this.#dropRun(this.#recordBeforeRun);
+  }
+
+  #dropRun(record: JobRecord): void {
+    this.#record = record;
+    this.#recordBeforeRun = undefined;
+    this.#current = undefined;
+    this.#status = undefined;
+    this.#context.host.readSliceAgain();
   }
 
   async #endRunIfOver(order: SliceOrder | undefined): Promise<void> {
@@ -234,7 +271,10 @@ export class JobRunner {
     const end = wasStopped ? interruption : status && readRunEnd(pod, status, this.isCutOff);
     if (end !== undefined) return end;
     if (order === undefined) return { outcome: "Interrupted", message: "the job was taken from the board" };
-    if (this.#awaitsStatus || this.#leftMs > 0) return undefined;
+    if (this.#awaitsStatus) return undefined;
+    const hold = this.#findHold(pod);
+    if (hold?.stopsRuns) return { outcome: "Interrupted", message: `it was stopped, because ${hold.message}` };
+    if (this.#leftMs > 0) return undefined;
     const wait = status && describeWait(status);
     return { outcome: "TimedOut", message: `it had not ended after ${limitMs / 1_000} s${wait ? `; ${wait}` : ""}` };
   }
@@ -242,12 +282,7 @@ export class JobRunner {
   async #endRun(end: RunEnd): Promise<void> {
     const record = endRun(this.#record, end);
     // The pod goes only when its result is on the disk, or cannot get there.
-    await this.#save({ record }).finally(() => {
-      this.#record = record;
-      this.#current = undefined;
-      this.#status = undefined;
-      this.#context.host.readSliceAgain();
-    });
+    await this.#save({ record }).finally(() => this.#dropRun(record));
   }
 
   async #setAside(): Promise<number> {

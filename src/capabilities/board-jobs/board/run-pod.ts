@@ -1,4 +1,5 @@
 /** The pod of a run: how it is made, what it needs, and what its status says about the run. Pure. */
+import { runUidPrefix } from "../../../agent/slice/run-pods.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isDisrupted } from "../../../api/kinds/pod-disruption.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";
@@ -11,7 +12,7 @@ export function makeRunPod(model: Pod, jobName: string, run: Run, node: string, 
   const metadata = {
     ...model.metadata,
     name: `${jobName}-${run.number}`,
-    uid: `run-${unique}`,
+    uid: `${runUidPrefix}${unique}`,
     creationTimestamp: formatTime(run.startedMs ?? 0),
   };
   return { ...model, metadata, spec: { ...model.spec, nodeName: node } };

@@ -25,6 +25,11 @@ export const boardJobCommands: KindCommands = {
         .argument("[command...]", "the container's command, after --")
         .requiredOption("--image <image>", "the container's image")
         .option("--env <key=value>", "a variable; may be repeated", collectValues)
+        .option(
+          "-v, --volume <source:path[:ro]>",
+          "mount each board's volume, or a path of it; may be repeated",
+          collectValues,
+        )
         .option("--schedule <cron>", 'as in "0 6 * * *"; by default once')
         .option("--time-zone <zone>", "of the schedule; by default each board's own")
         .option("--time-limit <duration>", "stop a run after this long; by default 1h", durationParser("--time-limit"))

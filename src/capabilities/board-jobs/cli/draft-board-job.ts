@@ -1,4 +1,5 @@
 /** `bramble create boardjob`: reads the options, and checks the chosen boards. */
+
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { matchesRequirements } from "../../../api/selectors/label-selector.ts";
 import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
@@ -10,10 +11,12 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { findScheduleFault } from "../contract/board-job-spec.ts";
 import { buildBoardJob } from "../contract/build-board-job.ts";
+import { type JobMount, parseJobMount } from "../contract/parse-job-mount.ts";
 
 export interface BoardJobFlags extends BoardChoice, CreateFlags {
   readonly image: string;
   readonly env?: readonly string[];
+  readonly volume?: readonly string[];
   readonly schedule?: string;
   readonly timeZone?: string;
   /** In milliseconds, as is `deadline`. */
@@ -29,7 +32,7 @@ export async function draftBoardJob(
   name: string,
   command: readonly string[],
 ): Promise<Draft> {
-  const { image, env = [], schedule, timeZone, rolloutPolicy, board = [], boards = [] } = flags;
+  const { image, env = [], volume = [], schedule, timeZone, rolloutPolicy, board = [], boards = [] } = flags;
   if (schedule !== undefined) checkSchedule(schedule);
   if (timeZone !== undefined && schedule === undefined) throw new UsageError("--time-zone needs --schedule: give both");
   const draft = buildBoardJob({
@@ -37,6 +40,7 @@ export async function draftBoardJob(
     image,
     command,
     env: env.map(parseVariable),
+    mounts: volume.map(parseMount),
     boards: [...new Set(board)],
     selector: boards,
     schedule,
@@ -70,6 +74,12 @@ function parseVariable(text: string): { readonly name: string; readonly value: s
   const [name = "", value] = text.split(/=(.*)/s);
   if (name === "" || value === undefined) throw new UsageError("--env needs a name and a value, as in MINUTES=10");
   return { name, value };
+}
+
+function parseMount(text: string): JobMount {
+  const mount = parseJobMount(text);
+  if (typeof mount === "string") throw new UsageError(`--volume ${mount}`);
+  return mount;
 }
 
 function toSeconds(durationMs: number | undefined): number | undefined {

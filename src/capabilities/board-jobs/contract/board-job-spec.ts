@@ -41,7 +41,8 @@ export const boardJobSpecSchema = define(
     activeDeadlineSeconds: `How long a run may take before it is stopped; ${defaultRunSeconds} by default.`,
     unsureDate: "What a board without a sure date does: `Run` by its own estimate (the default), or `Wait`.",
     suspend: "Boards that have heard of it start no further runs.",
-    template: "The pod of each run. It can use no claims, and gets no token for the API.",
+    template:
+      "The pod of each run. A `claimName` names a volume of which each board has its own. It gets no token for the API.",
   },
 );
 export type BoardJobSpec = z.infer<typeof boardJobSpecSchema>;
@@ -89,15 +90,15 @@ function validateAtLeast(value: number | undefined, min: number, path: string): 
 /** Refuses what a board cannot give to a pod without a voter. */
 export function validateRunnable(spec: PodSpec, path: string): Cause[] {
   const noToken = "a board starts runs without a voter, so they get no token for the API; use a CronJob";
-  const noClaim = "a claim lives on one board, and needs the voters; use a hostPath or an emptyDir";
+  const noClaim = "only the voters can create a claim for a run; use an emptyDir";
   return [
     ...(spec.restartPolicy === "Always"
       ? [required(`${path}.restartPolicy`, 'valid values: "OnFailure", "Never"')]
       : []),
     ...(spec.automountServiceAccountToken ? [forbidden(`${path}.automountServiceAccountToken`, noToken)] : []),
     ...(spec.schedulingGates?.length ? [forbidden(`${path}.schedulingGates`, "no scheduler sees these pods")] : []),
-    ...validateEach(spec.volumes, `${path}.volumes`, ({ persistentVolumeClaim, ephemeral, projected }, at) => {
-      if (persistentVolumeClaim !== undefined || ephemeral !== undefined) return [forbidden(at, noClaim)];
+    ...validateEach(spec.volumes, `${path}.volumes`, ({ ephemeral, projected }, at) => {
+      if (ephemeral !== undefined) return [forbidden(at, noClaim)];
       const needsVoter = projected?.sources?.some((source) => source.serviceAccountToken);
       return needsVoter ? [forbidden(at, noToken)] : [];
     }),

@@ -1,8 +1,10 @@
 /** Builds the BoardJob that `bramble create boardjob` and the dashboard's form ask for. */
+
 import type { LabelRequirement } from "../../../api/selectors/label-selector.ts";
 import { toExpression, toLabelSelector } from "../../../api/selectors/to-label-selector.ts";
 import { policyAnnotation } from "../../rollouts/contract/annotations.ts";
 import { hostnameLabel } from "../../rollouts/contract/values/variant.ts";
+import type { JobMount } from "./parse-job-mount.ts";
 
 export interface BoardJobInput {
   readonly name: string;
@@ -10,6 +12,7 @@ export interface BoardJobInput {
   /** Empty for the image's own. */
   readonly command: readonly string[];
   readonly env: readonly { readonly name: string; readonly value: string }[];
+  readonly mounts: readonly JobMount[];
   /** Names and a selector add up. Without both, the job runs on all boards. */
   readonly boards: readonly string[];
   readonly selector: readonly LabelRequirement[];
@@ -24,7 +27,14 @@ export interface BoardJobInput {
 export function buildBoardJob(input: BoardJobInput) {
   const { name, image, command, env, schedule, timeZone, rolloutPolicy } = input;
   const { startingDeadlineSeconds, activeDeadlineSeconds } = input;
-  const container = { name: "run", image, ...(command.length > 0 && { command }), ...(env.length > 0 && { env }) };
+  const { volumes, volumeMounts } = buildVolumes(input.mounts);
+  const container = {
+    name: "run",
+    image,
+    ...(command.length > 0 && { command }),
+    ...(env.length > 0 && { env }),
+    ...(volumeMounts.length > 0 && { volumeMounts }),
+  };
   const { nodeSelector, affinity } = placeOnBoards(input);
   return {
     apiVersion: "bramble.io/v1",
@@ -36,8 +46,32 @@ export function buildBoardJob(input: BoardJobInput) {
       ...(timeZone !== undefined && { timeZone }),
       ...(startingDeadlineSeconds !== undefined && { startingDeadlineSeconds }),
       ...(activeDeadlineSeconds !== undefined && { activeDeadlineSeconds }),
-      template: { spec: { restartPolicy: "Never", containers: [container], ...(affinity && { affinity }) } },
+      template: {
+        spec: {
+          restartPolicy: "Never",
+          containers: [container],
+          ...(volumes.length > 0 && { volumes }),
+          ...(affinity && { affinity }),
+        },
+      },
     },
+  };
+}
+
+/** As with Docker, a board's path is created if it is missing. */
+function buildVolumes(mounts: readonly JobMount[]) {
+  const sources = [...new Set(mounts.map(({ source }) => source))];
+  const nameOf = (source: string) => `volume-${sources.indexOf(source) + 1}`;
+  return {
+    volumes: sources.map((source) => ({
+      name: nameOf(source),
+      ...(source.startsWith("/") ? { hostPath: { path: source } } : { persistentVolumeClaim: { claimName: source } }),
+    })),
+    volumeMounts: mounts.map(({ source, target, isReadOnly }) => ({
+      name: nameOf(source),
+      mountPath: target,
+      ...(isReadOnly && { readOnly: true }),
+    })),
   };
 }
 

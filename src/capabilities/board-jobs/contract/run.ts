@@ -4,7 +4,7 @@ import { lifetimes } from "../../../lib/lifetimes.ts";
 
 /**
  * - `TimedOut`: it was stopped after `activeDeadlineSeconds`.
- * - `Interrupted`: the board lost its power or shut down meanwhile. It is not started again.
+ * - `Interrupted`: the board lost its power or shut down meanwhile, or its data was restored or deleted. It is not started again.
  * - `Missed`: it was never started. One entry stands for all that were missed in a row.
  */
 const outcomes = ["Running", "Succeeded", "Failed", "TimedOut", "Interrupted", "Missed"] as const;

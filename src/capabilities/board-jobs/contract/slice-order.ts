@@ -1,8 +1,10 @@
 /** A BoardJob in a board's slice: the order, and a pod that is bound to no board, from which the board makes its runs' pods. */
+
 import { z } from "zod";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { withClaimsOfBoard } from "../../../api/rules/volumes/per-board-claims.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import { type BoardJobStatus, orderSchema } from "./board-job-status.ts";
 
@@ -42,6 +44,13 @@ export function podOfJob({ apiVersion, kind, metadata }: ApiObject, template: Po
     spec: { ...template.spec, automountServiceAccountToken: false },
     status: {},
   };
+}
+
+/** Each `claimName` of a job stands for the board's own claim. Returns the same pod if it has none. */
+export function withOwnClaims(model: Pod, board: string): Pod {
+  const { volumes = [] } = model.spec;
+  if (volumes.every(({ persistentVolumeClaim }) => persistentVolumeClaim === undefined)) return model;
+  return { ...model, spec: { ...model.spec, volumes: withClaimsOfBoard(volumes, board, () => true) } };
 }
 
 /** The admitted pod. It has no uid, so no agent runs it. Undefined until the job has an order. */

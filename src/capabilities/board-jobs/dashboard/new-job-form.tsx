@@ -20,6 +20,7 @@ const emptyForm: JobForm = {
   image: "",
   command: "",
   env: [],
+  volumes: [],
   when: "once",
   time: "06:00",
   cron: "",
@@ -35,6 +36,7 @@ const storedFields = [
   "name",
   "namespace",
   "image",
+  "volumes",
   "when",
   "time",
   "cron",
@@ -93,6 +95,23 @@ export function NewJobForm() {
             <TextField label="Variable" value={row.name} onChange={(name) => setRow({ name })} />
             <TextField label="Value" value={row.value} onChange={(text) => setRow({ value: text })} />
           </>
+        )}
+      </ListField>
+      <ListField
+        name="volumes"
+        label="Volumes"
+        noun="volume"
+        emptyRow={{ text: "" }}
+        value={value.volumes}
+        onChange={(volumes) => set({ volumes })}
+      >
+        {(row, setRow) => (
+          <TextField
+            label="Volume and path"
+            placeholder="data:/data"
+            value={row.text}
+            onChange={(text) => setRow({ text })}
+          />
         )}
       </ListField>
       <TimeFields draft={draft} />

@@ -1,4 +1,5 @@
 /** Turns the input of the form for a new BoardJob into its manifest. Pure. */
+
 import { parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
 import { isTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import type { LabelRequirement } from "../../../api/selectors/label-selector.ts";
@@ -7,6 +8,7 @@ import { FieldError } from "../../../lib/errors.ts";
 import { splitShellWords } from "../../../lib/split-shell-words.ts";
 import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
 import { buildBoardJob } from "../contract/build-board-job.ts";
+import { type JobMount, parseJobMount } from "../contract/parse-job-mount.ts";
 
 export interface JobForm {
   readonly name: string;
@@ -14,6 +16,7 @@ export interface JobForm {
   readonly image: string;
   readonly command: string;
   readonly env: readonly { readonly name: string; readonly value: string }[];
+  readonly volumes: readonly { readonly text: string }[];
   readonly when: "once" | "daily" | "hourly" | "cron";
   readonly time: string;
   readonly cron: string;
@@ -36,6 +39,10 @@ export function planJob(form: JobForm): object {
     image,
     command: readCommand(form.command),
     env: form.env.map((each) => ({ ...each, name: each.name.trim() })).filter(({ name, value }) => name + value !== ""),
+    mounts: form.volumes
+      .map(({ text }) => text.trim())
+      .filter((text) => text !== "")
+      .map(readMount),
     schedule,
     timeZone: schedule === undefined ? undefined : readTimeZone(form.timeZone.trim()),
     rolloutPolicy: schedule === undefined && form.isGradual ? gradualPolicyName : undefined,
@@ -49,6 +56,12 @@ function readCommand(text: string): readonly string[] {
   const { words, rest } = splitShellWords(text);
   if (rest === "") return words;
   throw new FieldError("command", "The command has an open quote, or needs a shell. Write it like sh -c 'one && two'.");
+}
+
+function readMount(text: string): JobMount {
+  const mount = parseJobMount(text);
+  if (typeof mount === "string") throw new FieldError("volumes", `The volume ${text} ${mount}.`);
+  return mount;
 }
 
 function readSchedule({ when, time, cron }: JobForm): string | undefined {

@@ -6,12 +6,13 @@ import { boardJobResource } from "../contract/board-job.ts";
 import { runsSubresource } from "../contract/run-table.ts";
 import { checkJobPod, protectStatus, warnOfUnheardBoards, warnOfUnheardNamespace } from "./admission.ts";
 import { hintAtBoardJobs } from "./cron-job-hint.ts";
+import { refuseUnknownClaims } from "./refuse-unknown-claims.ts";
 
 export const boardJobsApiPlugin: ApiPlugin = {
   features: [{ name: "BoardJobs", needs: "BoardJobs", kinds: [boardJobResource], onOlderBoards: "they run none" }],
   admission: {
     authorize: [protectStatus],
-    validate: [checkJobPod, warnOfUnheardBoards, warnOfUnheardNamespace, hintAtBoardJobs],
+    validate: [refuseUnknownClaims, checkJobPod, warnOfUnheardBoards, warnOfUnheardNamespace, hintAtBoardJobs],
   },
   clusterRoles: [
     // As for a Job, whose pods' logs `view` may read. No role may write the status, which has the admitted pod.

@@ -1,10 +1,14 @@
 /** Sends each BoardJob's order to its boards, with its pod and all that this refers to. */
+
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { networkPolicyResource } from "../../../api/kinds/networking/network-policy.ts";
+import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { referencesOf } from "../../../api/pod-references.ts";
+import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
+import { fullObjectForBoard } from "../../../boards/slice/reductions.ts";
 import type { SliceExtension } from "../../../boards/slice-extension.ts";
 import { oldAndNewObjects } from "../../../client/define-controller.ts";
 import type { Change } from "../../../client/informer.ts";
@@ -16,15 +20,20 @@ import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { variantBaseName } from "../../rollouts/contract/values/variant.ts";
 import { type BoardJob, boardJobResource } from "../contract/board-job.ts";
 import { listOrderedBoards } from "../contract/board-job-status.ts";
-import { modelPodOf, type SliceOrder, sliceOrderKind } from "../contract/slice-order.ts";
+import { modelPodOf, type SliceOrder, sliceOrderKind, withOwnClaims } from "../contract/slice-order.ts";
 
 const byBoard = ({ metadata, status }: BoardJob): readonly string[] =>
   metadata.deletionTimestamp === undefined ? listOrderedBoards(status) : [];
+
+const byOwnBoard = (claim: ApiObject): readonly string[] => [ownBoardOf(claim) ?? []].flat();
 
 export const boardJobSlices: SliceExtension = ({ informers, touch }) => {
   const jobs = informers.for(boardJobResource);
   const jobsOn = jobs.cache.indexBy(byBoard);
   const jobsIn = jobs.cache.indexBy(indexByNamespace);
+  const claims = informers.for(persistentVolumeClaimResource);
+  const claimsOn = claims.cache.indexBy(byOwnBoard);
+  const hasJobs = (board: string) => jobsOn.get(board).length > 0;
   const touchBoardsOf = (concerned: Iterable<BoardJob>) => touch(Array.from(concerned).flatMap(byBoard));
   const touchUsers = (change: Change<ApiObject>) => {
     const names = oldAndNewObjects(change).flatMap((object) => [object.metadata.name, variantBaseName(object)]);
@@ -35,6 +44,7 @@ export const boardJobSlices: SliceExtension = ({ informers, touch }) => {
     touchBoardsOf(jobsIn.get(change.object.metadata.namespace ?? "").filter(isUser));
   };
   jobs.onChange((change) => touchBoardsOf(oldAndNewObjects(change)));
+  claims.onChange((change) => touch(oldAndNewObjects(change).flatMap(byOwnBoard).filter(hasJobs)));
   informers.for(configMapResource).onChange(touchUsers);
   informers.for(secretResource).onChange(touchUsers);
   informers
@@ -44,9 +54,17 @@ export const boardJobSlices: SliceExtension = ({ informers, touch }) => {
   informers.for(loadedImageResource).onChange(() => touchBoardsOf(jobs.cache.values()));
   return {
     // A slice without its job would end a run.
-    currentKinds: [boardJobResource],
-    podsHeldReady: (board) => jobsOn.get(board).flatMap((job) => modelPodOf(job) ?? []),
-    objectsFor: (board) => jobsOn.get(board).flatMap((job) => orderForBoard(job, board)),
+    currentKinds: [boardJobResource, persistentVolumeClaimResource],
+    podsHeldReady: (board) =>
+      jobsOn
+        .get(board)
+        .flatMap((job) => modelPodOf(job) ?? [])
+        .map((model) => withOwnClaims(model, board)),
+    objectsFor: (board) => [
+      ...jobsOn.get(board).flatMap((job) => orderForBoard(job, board)),
+      // A run must hear of a hold also if it mounts the claim by a path, or by an earlier template.
+      ...(hasJobs(board) ? claimsOn.get(board).map(fullObjectForBoard) : []),
+    ],
   };
 };
 

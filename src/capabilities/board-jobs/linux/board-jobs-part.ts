@@ -9,13 +9,14 @@ import { replyWithText } from "../../../agent/streams/stream-servers.ts";
 import { definePart } from "../../../platform/board/board-part.ts";
 import { boardTimeZones } from "../../../platform/host/board-time-zones.ts";
 import { ownTimeZone } from "../../../platform/host/own-time-zone.ts";
+import { runHoldsService } from "../../volumes/contract/run-holds.ts";
 import { type BoardJobsExtension, boardJobsExtension } from "../board/agent-extension.ts";
 
 export const boardJobsPart = definePart({
   name: "board-jobs",
-  needs: { mark: jobsMarkFeed, summaries: jobSummariesFeed },
+  needs: { mark: jobsMarkFeed, summaries: jobSummariesFeed, holds: runHoldsService },
   gives: { extension: agentExtensionList, streams: streamServersList },
-  start({ board, services: { mark, summaries } }) {
+  start({ board, services: { mark, summaries, holds } }) {
     let jobs: BoardJobsExtension | undefined;
     const time = { isSure: () => board.time.certainMs !== undefined, zoneName: ownTimeZone, zones: boardTimeZones() };
     const onMark = (next: string | undefined) => {
@@ -23,7 +24,7 @@ export const boardJobsPart = definePart({
     };
     return {
       extension(host) {
-        jobs = boardJobsExtension(host, { time, onMark });
+        jobs = boardJobsExtension(host, { time, holds, onMark });
         summaries.send(jobs.summarize);
         return jobs;
       },

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { BoardPods, MakeSpace } from "../../../agent/agent-services.ts";
+import { listRunModels } from "../../../agent/slice/run-pods.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import type { PartLoop } from "../../../lib/parts/part-loop.ts";
@@ -49,9 +50,10 @@ export async function startUpgradeWork(context: Context): Promise<PartLoop> {
     slots: { program: findProgramSlots(), system: findSystemSlots() },
     slice: () => desired.slice.value.objects,
     dataPaths() {
-      const { pods, mirrorPods, persistentVolumes } = desired.slice.value.view;
+      const { view } = desired.slice.value;
+      const { pods, mirrorPods, persistentVolumes } = view;
       const own = { path: dataDir, user: "Bramble", isReadOnly: false };
-      return [own, ...listDataPaths([...pods.values(), ...mirrorPods], persistentVolumes)];
+      return [own, ...listDataPaths([...pods.values(), ...mirrorPods, ...listRunModels(view)], persistentVolumes)];
     },
     condition: () => readBoardCondition(context),
     report: (report) => reporter.node.annotate(upgradeReport.entry(report)),

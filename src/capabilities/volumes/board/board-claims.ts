@@ -7,8 +7,10 @@ import { label, observePod, type PodContainer } from "../../../agent/pod/observe
 import { StepError } from "../../../agent/pod/step-error.ts";
 import type { Archiver, Mounts } from "../../../agent/ports/files.ts";
 import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
+import { isRunPod, listRunModels } from "../../../agent/slice/run-pods.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import type { BoardPods, ClaimDriver, ClaimVolume } from "../../../agent/volumes/claim-driver.ts";
+import { listDirectory } from "../../../agent/volumes/path-exists.ts";
 import { failedMountError } from "../../../agent/volumes/volume-files.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -18,10 +20,13 @@ import { takenUpdatesAnnotation } from "../../../api/rules/one-writer.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
 import { assert } from "../../../lib/assert.ts";
+import { delay } from "../../../lib/clock.ts";
 import { Lazy } from "../../../lib/lazy.ts";
 import { defineService } from "../../../lib/parts/part-service.ts";
 import { getCopyPlan } from "../contract/copy-plan.ts";
-import type { DataToPause, VolumeAccess } from "../contract/volume-access.ts";
+import { matchMountsNear, mountsData } from "../contract/mounted-data.ts";
+import { RunHolds } from "../contract/run-holds.ts";
+import type { DataToPause, PathHold, VolumeAccess } from "../contract/volume-access.ts";
 import { hadDirectory } from "../contract/volume-creation.ts";
 import { afterCopyAnnotation } from "../contract/volume-names.ts";
 import { ClaimsOfStandbys } from "./claims-of-standbys.ts";
@@ -45,15 +50,22 @@ interface ClaimPorts {
   readonly openCopier: () => Promise<LocalCopier>;
 }
 
+/** How long a restore waits for the runs that it has stopped, and how often it looks. */
+const runEndMsMax = 120_000;
+const runEndCheckMs = 200;
+
 export const claimsService = defineService<BoardClaims>("claims");
 
 export class BoardClaims implements ClaimDriver, VolumeAccess {
   readonly directories: VolumeDirectories;
   readonly standbys: ClaimsOfStandbys;
+  readonly runHolds: RunHolds;
   readonly kept = new Lazy(() => this.#openKeptData());
   readonly hooks: ClaimDriver["hooks"] = {
     prepareContainer: async ({ pod, container }) => {
       if (mayBeOnTrial(pod)) await (await this.kept.get()).runs.beforeStart(pod, container.name);
+      // A run that reaches a claim by its path never asks for the volume.
+      for (const name of this.#listVolumesOfRun(pod)) await (await this.kept.get()).endTrial(name);
       return undefined;
     },
     beforeStop: (pod, { name }) => this.#tellKeptData(pod, ({ runs }) => runs.beforeStop(pod, name)),
@@ -79,6 +91,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     this.#board = board;
     this.#ports = ports;
     this.standbys = new ClaimsOfStandbys(node, () => desired.slice.value.view, onError);
+    this.runHolds = new RunHolds(onError);
     desired.slice.subscribe(() => this.standbys.changes.send());
     this.directories = new VolumeDirectories({
       volumesDirectory: join(ports.dataDir, "volumes"),
@@ -124,6 +137,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     const prepare: ClaimVolume["prepare"] = async (place, signal = new AbortController().signal) => {
       await this.#requirePredecessorsEnded(pod, claim, volume);
       await this.#requireStandbyIdle(pod, volume);
+      if (isRunPod(pod)) await this.#requireFirstFiles(volume, claimed.ownDirectory);
       await (await this.kept.get()).beforeUse(pod, volume, () => claimsOfPod(pod).map(findVolume), signal);
       return claimed.prepare(place, signal);
     };
@@ -174,13 +188,23 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
       // A claim can name any volume, but must not block the move, restore or deletion of another namespace's volume.
       const isOwn = (name: string) =>
         (slice.persistentVolume(name)?.spec.claimRef?.namespace ?? namespace) === namespace;
-      if (names.length > 0) this.#volumesOfPod.set(uid, names.filter(isOwn));
+      const ofRun = this.#listVolumesOfRun(pod);
+      if (names.length + ofRun.length > 0) this.#volumesOfPod.set(uid, [...names.filter(isOwn), ...ofRun]);
     }
     if (!areAllKnown) return;
     this.#reclaimer.reclaimUnused(
       new Set(Array.from(this.#volumesOfPod.values()).flat()),
       this.#board.desired.isInStep.value,
     );
+  }
+
+  /** No finalizer keeps a claim for a run, so this reads the volumes, which the slice has until they are in the trash. */
+  #listVolumesOfRun(pod: Pod): readonly string[] {
+    if (!isRunPod(pod)) return [];
+    return this.#pods.slice().persistentVolumes.flatMap(({ metadata, spec }) => {
+      const { namespace = "", name = "" } = spec.claimRef ?? {};
+      return mountsData(pod, [{ namespace, name }]) ? metadata.name : [];
+    });
   }
 
   podGone(uid: string): void {
@@ -226,6 +250,16 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
       if (await this.#hasLiveContainers(predecessor.metadata.uid ?? "")) throw waitingError(predecessor);
   }
 
+  /** Only an empty volume gets the files of its service's image, so a run must not write to it before that service starts. */
+  async #requireFirstFiles(volume: PersistentVolume, directory: string | undefined): Promise<void> {
+    const others = this.#listUsers(volume.metadata.name).filter(({ pod, isEnding }) => !isEnding && !isRunPod(pod));
+    const [first] = others;
+    if (first === undefined || directory === undefined || (await listDirectory(directory)).length > 0) return;
+    for (const { pod } of others) if ((await this.#listContainers(pod.metadata.uid ?? "")).length > 0) return;
+    const wait = `the volume is empty, so pod ${first.pod.metadata.name} must start first`;
+    throw new StepError("FailedMount", wait, { isPassing: true });
+  }
+
   /** A pod that runs goes on. */
   async #requireStandbyIdle({ metadata: { uid = "" } }: Pod, volume: PersistentVolume): Promise<void> {
     const wait = this.standbys.explainWaitForStandby(volume, (held) => {
@@ -247,7 +281,24 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
 
   async runWhilePaused<T>(data: readonly DataToPause[], lastPass: () => Promise<T>): Promise<T> {
     if (!this.#hasEngine || this.#isStopping) throw new Error("the board cannot list its containers at the moment");
-    return (await this.#pauses.get()).runWhilePaused(data, lastPass);
+    // A run that started now would spoil the pass.
+    using _ = this.runHolds.hold(data, { message: "its data was being saved", stopsRuns: false });
+    return await (await this.#pauses.get()).runWhilePaused(data, lastPass);
+  }
+
+  async holdPaths(paths: readonly string[], signal: AbortSignal): Promise<PathHold> {
+    if (!this.#hasEngine || this.#isStopping) throw new Error("the board cannot list its containers at the moment");
+    const data = paths.map(matchMountsNear);
+    using stack = new DisposableStack();
+    stack.use(this.runHolds.hold(data, { message: `${paths.join(", ")} is being restored`, stopsRuns: true }));
+    const findRun = () => this.#pods.knownPods().find((pod) => isRunPod(pod) && mountsData(pod, data));
+    for (let waitedMs = 0; findRun() !== undefined; waitedMs += runEndCheckMs) {
+      if (waitedMs >= runEndMsMax)
+        throw new Error(`the run ${findRun()?.metadata.name} of a BoardJob has not ended yet: try again`);
+      await delay(this.#board.clock, runEndCheckMs, signal);
+    }
+    const isAwaited = listRunModels(this.#pods.slice()).some((pod) => mountsData(pod, data));
+    return Object.assign(stack.move(), { isAwaited });
   }
 
   async releasePods(): Promise<void> {

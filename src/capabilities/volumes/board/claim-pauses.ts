@@ -9,7 +9,6 @@ import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
 import type { BoardPods } from "../../../agent/volumes/claim-driver.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { containersOf } from "../../../api/kinds/pod-state.ts";
-import type { Volume } from "../../../api/kinds/volume.ts";
 import { claimOfVolume } from "../../../api/pod-claims.ts";
 import { type Clock, delay } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
@@ -17,6 +16,7 @@ import { toOneLine } from "../../../lib/one-line.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { parseCopyHooks } from "../contract/copy-hooks.ts";
+import { leadsToData, mountsData } from "../contract/mounted-data.ts";
 import type { DataToPause } from "../contract/volume-access.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "../contract/volume-names.ts";
 
@@ -121,9 +121,7 @@ export class ClaimPauses {
   }
 
   #findPodsUsing(claims: readonly DataToPause[]): readonly Pod[] {
-    return this.#context
-      .knownPods()
-      .filter((pod) => pod.spec.volumes?.some((volume) => isVolumeToPause(claims, pod, volume)));
+    return this.#context.knownPods().filter((pod) => mountsData(pod, claims));
   }
 
   async #listContainers({ metadata: { uid = "" } }: Pod): Promise<readonly PodContainer[]> {
@@ -174,19 +172,10 @@ function isRunning({ state }: PodContainer): boolean {
   return state === "running";
 }
 
-function isVolumeToPause(data: readonly DataToPause[], pod: Pod, volume: Volume): boolean {
-  const claim = claimOfVolume(pod, volume);
-  return data.some((each) =>
-    typeof each === "function"
-      ? each(pod, volume)
-      : each.namespace === pod.metadata.namespace && each.name === claim?.name,
-  );
-}
-
 /** The names of the containers that may write to one of the claims. */
 function writingContainerNames(pod: Pod, claims: readonly DataToPause[]): readonly string[] {
   const volumes = (pod.spec.volumes ?? []).filter(
-    (volume) => claimOfVolume(pod, volume)?.readOnly !== true && isVolumeToPause(claims, pod, volume),
+    (volume) => claimOfVolume(pod, volume)?.readOnly !== true && leadsToData(pod, volume, claims),
   );
   return containersOf(pod)
     .filter(({ volumeMounts = [] }) =>

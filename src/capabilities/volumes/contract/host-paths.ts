@@ -122,7 +122,8 @@ export function findPodsMountingPath(
     .filter((pod) => hasClaim(pod) || pod.spec.volumes?.some(({ hostPath }) => isMatch(hostPath?.path)) === true);
 }
 
-function asApplicationDataPath(text: string, type: string | undefined): string | undefined {
+/** Returns the normalized path, unless it belongs to the system. */
+export function asApplicationDataPath(text: string, type: string | undefined): string | undefined {
   const path = normalizeAbsolutePath(text);
   if (path === undefined || specialTypes.includes(type ?? "") || /\.sock(et)?$/.test(path)) return undefined;
   return systemDirectories.includes(path) || systemTrees.some((tree) => isWithin(path, tree)) ? undefined : path;

@@ -22,6 +22,16 @@ export interface VolumeAccess {
    * call resolves.
    */
   runWhilePaused<T>(data: readonly DataToPause[], lastPass: () => Promise<T>): Promise<T>;
+  /**
+   * Stops the runs of BoardJobs that mount one of the paths, or a directory above or below it, and resolves when they have
+   * ended. None starts until the result is disposed of.
+   */
+  holdPaths(paths: readonly string[], signal: AbortSignal): Promise<PathHold>;
+}
+
+export interface PathHold extends Disposable {
+  /** Whether a BoardJob of this board mounts one of the paths. */
+  readonly isAwaited: boolean;
 }
 
 /** A claim, or a function that selects other volumes of pods. */

@@ -40,15 +40,15 @@ export interface StandbyRoles {
   readonly standby: string | undefined;
 }
 
-/** A type of data that lies on boards outside of volumes, and that goes to their trash when it is deleted. */
+/** A type of data that lies on boards outside of volumes. It may go to their trash when it is deleted. */
 export interface OtherData {
   /** Lists the data that a drain would leave on the board. `drain` is its ID, if the board sees the order. */
   listLeft(session: RequestSession, node: Node, drain: string | undefined): Promise<readonly DataLeft[]>;
   /** Names the data about which the board has yet to answer that drain, as in `its backlogs`. */
-  findUnanswered(node: Node, drain: string): string | undefined;
-  ownsTrashEntry(entry: Trashed): boolean;
+  findUnanswered?(node: Node, drain: string): string | undefined;
+  ownsTrashEntry?(entry: Trashed): boolean;
   /** Carries out `bramble volume trash restore` for an entry that it owns. `choice` has that command's flags. */
-  restore(
+  restore?(
     session: RequestSession,
     entry: Trashed & { readonly board: string },
     choice: { readonly namespace?: string; readonly as?: string },

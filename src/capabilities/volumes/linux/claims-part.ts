@@ -1,4 +1,5 @@
 /** Provides the board's other parts with claims, their archives and files, volume measurements, and the space in the trash. */
+
 import { join } from "node:path";
 import {
   claimDriverService,
@@ -23,6 +24,7 @@ import type { DiskCalls } from "../board/disk-calls.ts";
 import type { LocalCopier } from "../board/kept/ports.ts";
 import { VolumeGauge, type VolumeGaugeOptions } from "../board/volume-gauge.ts";
 import { getCopyPlan } from "../contract/copy-plan.ts";
+import { runHoldsService } from "../contract/run-holds.ts";
 import { standbyClaimsService } from "../contract/standby-claims.ts";
 import { volumeAccessService } from "../contract/volume-access.ts";
 import { boardDiskCalls } from "./board-disk-calls.ts";
@@ -53,6 +55,7 @@ export function createClaimsPart(system: ClaimsSystem): BoardPart {
       driver: claimDriverService,
       access: volumeAccessService,
       standbys: standbyClaimsService,
+      runHolds: runHoldsService,
       trash: spareSpaceService,
       makeSpace: makeSpaceService,
       streams: streamServersList,
@@ -96,6 +99,7 @@ export function createClaimsPart(system: ClaimsSystem): BoardPart {
         driver: claims,
         access: claims,
         standbys: claims.standbys,
+        runHolds: claims.runHolds,
         trash: directories.trash,
         makeSpace: directories.makeSpace.bind(directories),
         streams: {

@@ -1,5 +1,6 @@
 /** Connects `BoardVolumes` to this board's slice, Node and events. */
 
+import { listRunModels } from "../../../agent/slice/run-pods.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { BoardPartContext, RunningPart } from "../../../platform/board/board-part.ts";
@@ -52,8 +53,10 @@ export function startVolumeWork(context: BoardPartContext<{ readonly claims: Boa
 }
 
 /** A slice has a volume made by hand only while a pod of the board uses it. */
-function listHostPaths({ pods, persistentVolumes }: SliceView): readonly string[] {
-  const ofPods = Array.from(pods.values()).flatMap((pod) => (isPodFinished(pod) ? [] : (pod.spec.volumes ?? [])));
+function listHostPaths(view: SliceView): readonly string[] {
+  const { pods, persistentVolumes } = view;
+  const users = [...pods.values(), ...listRunModels(view)];
+  const ofPods = users.flatMap((pod) => (isPodFinished(pod) ? [] : (pod.spec.volumes ?? [])));
   return [...ofPods, ...persistentVolumes.map(({ spec }) => spec)].flatMap(({ hostPath }) => hostPath?.path ?? []);
 }
 
