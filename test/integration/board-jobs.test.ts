@@ -4,6 +4,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { findNeededValues } from "../../src/api/requests/find-needed-values.ts";
 import { boardJobResource } from "../../src/capabilities/board-jobs/contract/board-job.ts";
 import type { JobReport, Outcome } from "../../src/capabilities/board-jobs/contract/run.ts";
+import { jobFolders } from "../../src/capabilities/board-jobs/contract/run-data.ts";
 import { planOrder } from "../../src/capabilities/board-jobs/leader/plan-order.ts";
 import { boardJobHoldings } from "../../src/capabilities/theft/contract/holdings/board-job-holdings.ts";
 import type { Loose } from "../support/apiserver/test-api.ts";
@@ -368,4 +369,62 @@ it("a run is a peer of the NetworkPolicies on other boards, but only with an add
   await fleet.until("the other board admits the run", () => findPeer()?.spec.address === address);
   await report(["b2"], ["Running"], { address: await addressOn("b1") });
   await fleet.until("the peer is gone", () => findPeer() === undefined);
+});
+
+function jobWithVolumes(...sources: readonly object[]): Loose {
+  const volumeMounts = sources.map((_, index) => ({ name: `v${index}`, mountPath: `/v${index}` }));
+  const built = job(hourly, { volumeMounts });
+  built.spec.template.spec.volumes = sources.map((source, index) => ({ name: `v${index}`, ...source }));
+  return built;
+}
+
+const ownClaim = (board: string) => ({
+  metadata: { labels: { "bramble.io/own-board": board } },
+  spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } },
+});
+const byClaim = (claimName: string) => ({ persistentVolumeClaim: { claimName } });
+
+it("gives each board its own claim and the holds on it, and refuses other names", async () => {
+  const { fleet, shop, team, inSlice } = await startFleet(["b1", "b2"]);
+  await team.create("PersistentVolumeClaim", "data.b1", ownClaim("b1"));
+  await team.create("PersistentVolumeClaim", "single", { spec: ownClaim("").spec });
+  await shop.create("PersistentVolumeClaim", "cash.b1", ownClaim("b1"));
+  const refusal = async (name: string) => {
+    const body = { ...boardJobType, ...jobWithVolumes(byClaim(name)), metadata: { name: "water" } };
+    return (await fleet.test.send("POST", jobPath.replace("/water", ""), body)).body.message;
+  };
+  expect(await refusal("cash")).toMatch(/namespace team has this volume: choose one of data$/);
+  expect(await refusal("data.b1")).toContain("write data, and each board uses its own");
+  expect(await refusal("single")).toContain("use a CronJob");
+
+  await team.create("BoardJob", "water", jobWithVolumes(byClaim("data")));
+  const readClaims = () => ["b1", "b2"].map((board) => inSlice(board, "Pod team/water:run")?.spec.volumes[0]);
+  await fleet.until("the boards have the job", () => readClaims().every(Boolean));
+  expect(readClaims()).toMatchObject([byClaim("data.b1"), byClaim("data.b2")]);
+  await team.patch("PersistentVolumeClaim", "data.b1", { metadata: { annotations: { "bramble.io/copying": "x" } } });
+  const readHold = () =>
+    inSlice("b1", "PersistentVolumeClaim team/data.b1")?.metadata.annotations?.["bramble.io/copying"];
+  await fleet.until("the board has the hold", () => readHold() === "x");
+  expect(inSlice("b2", "PersistentVolumeClaim team/data.b1")).toBeUndefined();
+});
+
+it("names a job's folder in a drain, but not one that a claim has taken over", async () => {
+  const { fleet, team, expectStatus } = await startFleet(["b1", "b2"]);
+  const privileged = { metadata: { labels: { "pod-security.kubernetes.io/enforce": "privileged" } } };
+  await fleet.test.send("PATCH", "/api/v1/namespaces/team", privileged, "application/merge-patch+json");
+  const former = "/var/lib/bramble-compose/team/data";
+  await team.create("PersistentVolumeClaim", "data.b1", ownClaim("b1"));
+  await team.create(
+    "BoardJob",
+    "water",
+    jobWithVolumes({ hostPath: { path: "/srv/meter" } }, { hostPath: { path: former } }),
+  );
+  await expectStatus("Scheduled; Unaware b1,b2");
+  const session: Loose = { request: async ({ method, path }: Loose) => (await fleet.test.send(method, path)).body };
+  const listLeft = async (name: string) =>
+    (await jobFolders.listLeft(session, { metadata: { name } } as Loose, undefined)).map(({ message }) => message);
+  expect(await listLeft("b1")).toEqual([
+    "the BoardJob team/water writes to the hostPath /srv/meter, which stays on b1",
+  ]);
+  expect(await listLeft("b2")).toEqual([expect.stringContaining("/srv/meter"), expect.stringContaining(former)]);
 });

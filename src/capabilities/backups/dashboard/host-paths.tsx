@@ -1,17 +1,34 @@
-/** The paths of boards that pods write to, with their backups. */
+/** The paths of boards that pods and BoardJobs write to, with their backups. */
 
+import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { BoardLink } from "../../../dashboard/parts/board-link.tsx";
 import { Ago } from "../../../dashboard/parts/figures.tsx";
 import { LongName } from "../../../dashboard/parts/long-name.tsx";
+import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { sortByName } from "../../../dashboard/state/by-name.ts";
 import { formatCount } from "../../../dashboard/state/format-values.ts";
 import { pods } from "../../../dashboard/store.ts";
+import { overviewPath, overviewSchema } from "../../../protocol/telemetry/overview.ts";
+
+const refreshMs = 30_000;
+
+/** Only the overview has the paths of BoardJobs, because their runs have no topics. */
+async function readPaths(api: KubeApi) {
+  const { paths = [] } = overviewSchema.parse((await api.request({ method: "GET", path: overviewPath })).body);
+  return paths.map(({ path, node, backupAgeMs }) => ({
+    path,
+    node,
+    key: `${path} ${node}`,
+    backupTime: backupAgeMs === undefined ? undefined : new Date(Date.now() - backupAgeMs).toISOString(),
+  }));
+}
 
 export function HostPaths() {
+  const { value: listed = [] } = useAnswer(readPaths, "host-paths", refreshMs);
   const written = Array.from(pods.value.values()).flatMap(({ node = "", hostPaths = [] }) =>
     hostPaths.map((each) => ({ ...each, node, key: `${each.path} ${node}` })),
   );
-  const rows = sortByName(new Map(written.map((row) => [row.key, row])).values(), ({ key }) => key);
+  const rows = sortByName(new Map([...listed, ...written].map((row) => [row.key, row])).values(), ({ key }) => key);
   if (rows.length === 0) return null;
   return (
     <section class="card" aria-labelledby="host-paths">

@@ -17,6 +17,7 @@ export const notPrunedReason = "NotPruned";
 /** The status reasons for claims that a backup skips on purpose. */
 export const restoringReason = "Restoring";
 export const byHandReason = "CreatedByHand";
+export const notCreatedReason = "NotCreatedYet";
 
 /** What a run covers: `all`, or only the `rest` that the last run did not finish. */
 export type Scope = "all" | "rest";
@@ -70,7 +71,7 @@ function isDueSince({ spec }: BackupSchedule, sinceMs: number, nowMs: number, ti
 }
 
 export function isFailure(reason: string | undefined): boolean {
-  return reason !== undefined && reason !== restoringReason && reason !== byHandReason;
+  return reason !== undefined && ![restoringReason, byHandReason, notCreatedReason].includes(reason);
 }
 
 /** Whether to retry before the next regular run. Not after `PauseTooLong`: each retry would pause the pods. */

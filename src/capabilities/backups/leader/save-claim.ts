@@ -16,7 +16,7 @@ import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
 import { readRestoreRequest } from "../contract/restoring.ts";
 import { formatPathRestoreCommand } from "../contract/saved-paths.ts";
 import { claimDataId } from "./former-data.ts";
-import { byHandReason, restoringReason } from "./plan.ts";
+import { byHandReason, notCreatedReason, restoringReason } from "./plan.ts";
 import type { RepositorySession } from "./repository-session.ts";
 import { type ClaimSource, namespacedClaimName, type PathSource, type Source } from "./sources.ts";
 
@@ -161,6 +161,8 @@ function addAdviceToError(
     const remedy = `restore it with \`bramble backup restore claim ${name} -n ${namespace}\`, or annotate it with ${copyEmptyAnnotation}=true`;
     return new BackupError(reason, `${message}: ${remedy}`);
   }
+  if (!hadFiles && source.isOnlyOfRuns === true)
+    return new BackupError(notCreatedReason, "no run of its BoardJob has created it yet");
   if (!hadFiles) return new BackupError(reason, `${message}: see the events of its pods`);
   const remedy = `mount its disk, or restore it with \`${formatPathRestoreCommand(source)}\``;
   const allowing = reason === "VolumeEmpty" ? `, or annotate the schedule with ${copyEmptyAnnotation}=true` : "";

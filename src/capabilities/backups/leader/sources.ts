@@ -30,6 +30,8 @@ export interface PathSource extends BoardPath {
   readonly root: string;
   /** The claim of the volume that was created by hand at this path. */
   readonly claim?: ClaimName;
+  /** Whether only BoardJobs write to the path, so that it is missing until their first run. */
+  readonly isOnlyOfRuns?: boolean;
 }
 
 export type Source = ClaimSource | PathSource;
@@ -68,6 +70,8 @@ function selectClaimsAndPaths(
   spec: BackupScheduleSpec,
   { claims, volumeNamed, pods }: FleetObjects,
 ): [ClaimSource[], PathSource[]] {
+  const ofApi = pods.filter(({ metadata }) => metadata.uid !== undefined);
+  const keysOfApi = new Set(ofApi.flatMap(writableHostPaths).map(pathKey));
   const chosen = (place: BoardPath): PathSource[] => {
     const root = findBackupRoot(spec, place);
     return root === undefined ? [] : [{ type: "path", key: pathKey(place), ...place, root }];
@@ -76,7 +80,7 @@ function selectClaimsAndPaths(
     pods
       .flatMap(writableHostPaths)
       .flatMap(chosen)
-      .map((source) => [source.key, source]),
+      .map((source) => [source.key, keysOfApi.has(source.key) ? source : { ...source, isOnlyOfRuns: true }]),
   );
   const own: ClaimSource[] = [];
   for (const claim of claims) {

@@ -47,6 +47,7 @@ beforeAll(async () => {
     directories: bench.directories,
     isUsed: () => false,
     isMounted: async () => false,
+    holdPaths: () => expect.unreachable(),
     runWhilePaused: (_, lastPass) => lastPass(),
   };
   const address = join(scratch, "backups");

@@ -53,7 +53,13 @@ async function addBoard(number: number): Promise<void> {
     pauses.push("pause");
     return lastPass().finally(() => pauses.push("resume"));
   };
-  const volumes = { directories: bench.directories, isUsed: () => false, isMounted: async () => false, runWhilePaused };
+  const volumes = {
+    directories: bench.directories,
+    isUsed: () => false,
+    isMounted: async () => false,
+    holdPaths: () => expect.unreachable(),
+    runWhilePaused,
+  };
   const id = `joint-${process.pid}-${node}`;
   const cache = new SharedCache(id);
   boards.set(node, { node, volumes, dataDirectory: scratch, id, cache, meshAddress: () => "127.0.0.1" });

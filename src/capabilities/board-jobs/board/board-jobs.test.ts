@@ -1,12 +1,18 @@
 /** BoardJobs on a real agent with a simulated engine. */
+
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject } from "../../../../test/support/agent/test-board.ts";
+import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
 import { label } from "../../../agent/pod/observed-pod.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { podLinkName } from "../../../network/render/pod-link.ts";
+import type { RunHolds } from "../../volumes/contract/run-holds.ts";
+import type { PathHold } from "../../volumes/contract/volume-access.ts";
 import { handedReportsSchema } from "../contract/handed-reports.ts";
 import { jobReportSchema } from "../contract/run.ts";
 import { type BoardJobsExtension, boardJobsExtension } from "./agent-extension.ts";
@@ -23,11 +29,11 @@ async function startBoard(order: object = {}, container: object = {}, pod: objec
   let boots = 0;
   const start = async () => {
     boots += 1;
-    const open = (host: Parameters<typeof boardJobsExtension>[0]) => {
-      jobs = boardJobsExtension(host, { time, onMark: () => {} });
+    const open = (holds: RunHolds) => (host: Parameters<typeof boardJobsExtension>[0]) => {
+      jobs = boardJobsExtension(host, { time, holds, onMark: () => {} });
       return jobs;
     };
-    board.options = { random: seededRandom(boots), furtherExtensions: [open] };
+    board.options = { random: seededRandom(boots), extensionsOfClaims: ({ runHolds }) => [open(runHolds)] };
     await board.startAgent();
   };
   await start();
@@ -230,4 +236,122 @@ it("writes twice for a run, and hands in only what a voter lacks", async () => {
   await board.until("Succeeded Succeeded");
   expect(board.board.store.writes - writes).toBe(2);
   expect(board.handIn(mark).jobs[0]?.report?.runs).toMatchObject([1, { number: 2 }]);
+});
+
+const claimName = { namespace: "default", name: "data.b1" };
+const claimKey = "PersistentVolumeClaim default/data.b1";
+const mount = { volumeMounts: [{ name: "data", mountPath: "/data" }] };
+const byName = { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data.b1" } }] };
+const heldForRestore = { annotations: { "bramble.io/copying": "a restore" } };
+
+function claimObject(metadata: object = {}) {
+  const own = { ...claimName, uid: "c", labels: { "bramble.io/own-board": "b1" }, ...metadata };
+  return { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: own, spec: { volumeName: "pvc-1" } };
+}
+
+function volumeObject(metadata: object = {}) {
+  const own = { name: "pvc-1", uid: "v", annotations: { "bramble.io/created": "true" }, ...metadata };
+  const spec = { claimRef: claimName, local: { path: "pvc-1" }, persistentVolumeReclaimPolicy: "Delete" };
+  return { apiVersion: "v1", kind: "PersistentVolume", metadata: own, spec };
+}
+
+async function startWithClaim(claim: object = claimObject(), pod: object = byName) {
+  const started = await startBoard({}, mount, pod);
+  const directory = join(started.board.agent.claims.directories.volumesDirectory, "pvc-1");
+  mkdirSync(directory, { recursive: true });
+  started.board.voter.put(claim, volumeObject());
+  return { ...started, directory };
+}
+
+function makeFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), "bramble-job-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+it("starts no run, and creates no folder, until the board has the volume and its service has begun it", async () => {
+  const { board, advanceUntil, report, containers } = await startBoard({}, mount, byName);
+  await advanceUntil("it lacks the claim", () => /has no volume data:/.test(report()?.obstacle ?? ""));
+  board.voter.put(claimObject(), volumeObject({ annotations: {} }));
+  await advanceUntil("it lacks the data", () => /data has no data yet/.test(report()?.obstacle ?? ""));
+  const directory = join(board.agent.claims.directories.volumesDirectory, "pvc-1");
+  expect([report()?.runs, containers(), existsSync(directory)]).toEqual([[], [], false]);
+});
+
+it("does not write to an empty volume before its service has put the image's files there", async () => {
+  const { board, advanceUntil, report, findRun } = await startWithClaim();
+  board.voter.put(podObject("db", { ...byName, containers: [{ name: "db", image: "absent:1", ...mount }] }));
+  await advanceUntil("the run waits", () => /pod db must start first/.test(report()?.obstacle ?? ""));
+  expect(findRun()).toBeUndefined();
+});
+
+it("makes up a run that was due while its claim was held", async () => {
+  const { board, advanceUntil, report, whenRunning, containers } = await startWithClaim(claimObject(heldForRestore));
+  await advanceUntil("it waits", () => report()?.obstacle === "the claim data.b1 is held (a restore)");
+  expect([report()?.runs, containers()]).toEqual([[], []]);
+  board.voter.put(claimObject());
+  await whenRunning();
+});
+
+it("stops a run whose claim is held, which is no success although it exits with 0", async () => {
+  const started = await startBoard({}, { ...mount, name: "polite" }, byName);
+  const { claims } = started.board.agent;
+  mkdirSync(join(claims.directories.volumesDirectory, "pvc-1"), { recursive: true });
+  started.board.voter.put(claimObject(), volumeObject());
+  await started.whenRunning();
+  expect(claims.isUsed("pvc-1")).toBe(true);
+  started.board.voter.put(claimObject(heldForRestore));
+  await started.advanceUntil("the volume is free", () => !claims.isUsed("pvc-1"));
+  expect([started.findRun(), started.report()?.runs.map(({ outcome }) => outcome)]).toEqual([
+    undefined,
+    ["Interrupted"],
+  ]);
+});
+
+it("ends a run before its deleted claim goes to the trash", async () => {
+  const { board, advanceUntil, whenRunning, findRun, directory, until } = await startWithClaim();
+  await whenRunning();
+  let wasRunning: boolean | undefined;
+  board.agent.claims.directories.changes.subscribe(({ type }) => {
+    if (type === "trashed") wasRunning = findRun() !== undefined;
+  });
+  board.voter.remove(claimKey);
+  board.voter.put(volumeObject({ deletionTimestamp: formatTime(0) }));
+  await until("Interrupted");
+  await advanceUntil("it is in the trash", () => wasRunning !== undefined);
+  expect([wasRunning, existsSync(directory)]).toEqual([false, false]);
+});
+
+it("stops a run for the restore of a folder below its own, and starts the next one only afterwards", async () => {
+  const folder = makeFolder();
+  const started = await startBoard(hourly, mount, { volumes: [{ name: "data", hostPath: { path: folder } }] });
+  await started.skipToNextRun();
+  await started.whenRunning();
+  let hold: PathHold | undefined;
+  void started.board.agent.claims.holdPaths([join(folder, "meter")], new AbortController().signal).then((held) => {
+    hold = held;
+  });
+  await started.advanceUntil("the folder is held", () => hold !== undefined);
+  expect([started.findRun(), hold?.isAwaited]).toEqual([undefined, true]);
+  await started.skipToNextRun();
+  await started.skipToNextRun();
+  await started.until("Interrupted Missed");
+  expect([started.findRun(), started.report()?.runs.at(-1)?.message]).toEqual([
+    undefined,
+    `${folder}/meter is being restored`,
+  ]);
+  hold?.[Symbol.dispose]();
+  await started.until("Interrupted Missed Running");
+});
+
+it("pauses a run while its claim is saved, and starts none during that pause", async () => {
+  const { board, report, advanceUntil, whenRunning, findRun } = await startWithClaim(claimObject(heldForRestore));
+  await advanceUntil("it waits", () => report()?.obstacle !== undefined);
+  await board.agent.claims.runWhilePaused([claimName], async () => {
+    board.voter.put(claimObject());
+    await advanceUntil("the claim is free", () => report()?.obstacle === undefined);
+    expect(report()?.runs).toEqual([]);
+  });
+  await whenRunning();
+  expect(await board.agent.claims.runWhilePaused([claimName], async () => findRun()?.isPaused)).toBe(true);
 });

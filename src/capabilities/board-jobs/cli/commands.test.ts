@@ -68,6 +68,29 @@ describe("create boardjob", () => {
     });
   });
 
+  it("mounts volumes and paths as Docker writes them", async () => {
+    const { out } = await create(..."-v db_data:/data --volume /srv/logs:/logs:ro --dry-run=client -o json".split(" "));
+    const { volumes, containers } = JSON.parse(out).spec.template.spec;
+    expect(volumes).toEqual([
+      { name: "volume-1", persistentVolumeClaim: { claimName: "db-data" } },
+      { name: "volume-2", hostPath: { path: "/srv/logs" } },
+    ]);
+    expect(containers[0].volumeMounts).toEqual([
+      { name: "volume-1", mountPath: "/data" },
+      { name: "volume-2", mountPath: "/logs", readOnly: true },
+    ]);
+  });
+
+  it.each([
+    ["/data", "as in data:/data"],
+    ["./data:/data", "the job runs on the boards"],
+    ["data:data", "such as /data"],
+    ["data:/data:z", "give ro or rw"],
+    ["data:/data", "apply the application first"],
+  ])("refuses --volume %s", async (text, advice) => {
+    expect(await create("--volume", text)).toMatchObject({ code: 1, err: expect.stringContaining(advice) });
+  });
+
   it("adds up names and a selector, and asks for stages", async () => {
     const { out } = await create(
       ..."--board a,b --boards x=y --rollout-policy gradual --dry-run=client -o json".split(" "),

@@ -16,5 +16,7 @@ export function parseJobMount(text: string): JobMount | string {
     return `names ${source}, but the job runs on the boards: give a volume's name, or a board's absolute path`;
   if (!target.startsWith("/")) return `needs an absolute path in the container, such as /${target}`;
   if (mode !== "ro" && mode !== "rw") return `has the mode ${mode}: give ro or rw`;
-  return { source, target, isReadOnly: mode === "ro" };
+  // A Compose file's `db_data` is the volume `db-data`.
+  const name = source.toLowerCase().replaceAll(/[^a-z\d]+/g, "-");
+  return { source: source.startsWith("/") ? source : name, target, isReadOnly: mode === "ro" };
 }

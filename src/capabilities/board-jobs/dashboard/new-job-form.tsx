@@ -98,15 +98,15 @@ export function NewJobForm() {
         )}
       </ListField>
       <ListField
-        name="volumes"
         label="Volumes"
         noun="volume"
         emptyRow={{ text: "" }}
         value={value.volumes}
         onChange={(volumes) => set({ volumes })}
       >
-        {(row, setRow) => (
+        {(row, setRow, index) => (
           <TextField
+            name={`volume-${index}`}
             label="Volume and path"
             placeholder="data:/data"
             value={row.text}

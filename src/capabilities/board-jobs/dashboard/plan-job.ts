@@ -39,10 +39,7 @@ export function planJob(form: JobForm): object {
     image,
     command: readCommand(form.command),
     env: form.env.map((each) => ({ ...each, name: each.name.trim() })).filter(({ name, value }) => name + value !== ""),
-    mounts: form.volumes
-      .map(({ text }) => text.trim())
-      .filter((text) => text !== "")
-      .map(readMount),
+    mounts: form.volumes.flatMap(({ text }, index) => (text.trim() === "" ? [] : readMount(text.trim(), index))),
     schedule,
     timeZone: schedule === undefined ? undefined : readTimeZone(form.timeZone.trim()),
     rolloutPolicy: schedule === undefined && form.isGradual ? gradualPolicyName : undefined,
@@ -58,9 +55,9 @@ function readCommand(text: string): readonly string[] {
   throw new FieldError("command", "The command has an open quote, or needs a shell. Write it like sh -c 'one && two'.");
 }
 
-function readMount(text: string): JobMount {
+function readMount(text: string, index: number): JobMount {
   const mount = parseJobMount(text);
-  if (typeof mount === "string") throw new FieldError("volumes", `The volume ${text} ${mount}.`);
+  if (typeof mount === "string") throw new FieldError(`volume-${index}`, `The volume ${text} ${mount}.`);
   return mount;
 }
 

@@ -60,7 +60,7 @@ export function addTrashCommands(
       await waitUntilTrashed(session, name, namespace);
       const entry = await findInTrash(session, name, namespace);
       const owner = otherData.find((data) => data.ownsTrashEntry?.(entry));
-      if (owner !== undefined) return owner.restore(session, entry, flags);
+      if (owner?.restore !== undefined) return owner.restore(session, entry, flags);
       if (await restoreKeptTogether(session, entry, flags, transferFor(flags))) return;
       await createClaimFromDirectory(session, entry, flags, transferFor(flags));
     });

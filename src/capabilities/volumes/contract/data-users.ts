@@ -8,7 +8,7 @@ import type { ClaimName } from "./claim-groups.ts";
 /** Reads from a kind the pods that boards start themselves, which are not in the API. */
 export interface RunReader<T extends ApiObject> {
   readonly resource: Resource<T>;
-  /** Returns one pod for each board, whether or not a run is under way there. */
+  /** Returns one pod for each board, whether or not a run is under way there. It has no uid. */
   listPods(object: T, hasClaim: (claim: ClaimName) => boolean): readonly Pod[];
 }
 

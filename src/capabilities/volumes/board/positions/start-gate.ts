@@ -1,4 +1,5 @@
 /** Keeps pods from starting on older data, and counts the start of each writer. */
+import { isRunPod } from "../../../../agent/slice/run-pods.ts";
 import type { ClaimVolume } from "../../../../agent/volumes/claim-driver.ts";
 import { failedMountError } from "../../../../agent/volumes/volume-files.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
@@ -67,9 +68,9 @@ export class StartGate {
     this.#admitted.delete(uid);
   }
 
-  async #admit(directory: string, volume: PersistentVolume, { metadata }: Pod, claim: PodClaim): Promise<void> {
+  async #admit(directory: string, volume: PersistentVolume, pod: Pod, claim: PodClaim): Promise<void> {
     const { positions, isInStep } = this.#options;
-    const { uid = "", namespace } = metadata;
+    const { uid = "", namespace } = pod.metadata;
     const admitted = this.#admitted.get(uid) ?? new Set();
     if (admitted.has(directory)) return;
     const behind = await judgeBeforeUse(this.#options, directory, volume);
@@ -78,7 +79,8 @@ export class StartGate {
       throw failedMountError(
         `${directory} may lack the claim's newest data (${behindReasons[behind]}), and the pod does not begin with it: see \`bramble describe pvc ${claim.name} -n ${namespace}\``,
       );
-    if (!claim.readOnly) await positions.step(directory, { isMilestone: true });
+    // Each milestone costs the voters a write, and a BoardJob may run every minute.
+    if (!claim.readOnly) await positions.step(directory, { isMilestone: !isRunPod(pod) });
     this.#admitted.set(uid, admitted.add(directory));
   }
 }
