@@ -16,12 +16,12 @@ export function findDataObstacle(pod: Pod, slice: SliceView): RunHold | undefine
 }
 
 function explainTakenClaim(pod: Pod, slice: SliceView): string | undefined {
-  for (const { spec } of slice.persistentVolumes) {
+  for (const { metadata, spec } of slice.persistentVolumes) {
     const { namespace = "", name = "" } = spec.claimRef ?? {};
+    if (!mountsData(pod, [{ namespace, name }])) continue;
     const claim = slice.claim(namespace, name);
-    if (claim === undefined || !mountsData(pod, [{ namespace, name }])) continue;
-    if (claim.metadata.deletionTimestamp !== undefined) return "its claim is being deleted";
-    const hold = claim.metadata.annotations?.[holdAnnotation];
+    if ((claim?.metadata ?? metadata).deletionTimestamp !== undefined) return "its claim is being deleted";
+    const hold = claim?.metadata.annotations?.[holdAnnotation];
     if (hold !== undefined) return `the claim ${name} is held (${hold})`;
   }
   return undefined;
