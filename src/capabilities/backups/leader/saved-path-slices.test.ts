@@ -66,3 +66,8 @@ it("lets a DaemonSet's pod and a further replica begin empty on another board", 
   await createPod("van", "ReplicaSet");
   expect(await readSavedPaths("van")).toEqual([]);
 });
+
+it("lets a BoardJob begin empty on another board", async () => {
+  await createPod("attic", "BoardJob");
+  expect(await readSavedPaths("attic")).toEqual([]);
+});
