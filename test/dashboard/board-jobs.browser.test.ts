@@ -23,6 +23,10 @@ it("makes a job without YAML, shows results as text, and suspends and deletes a 
   await page.getByLabel("Command").fill("feed 'two bags'");
   await page.getByText("By label").click();
   await page.getByLabel("Label", { exact: true }).fill("role=pump");
+  await click("Add volume");
+  await page.getByLabel("Volume and path").fill("/srv/feed");
+  await page.getByText("as in data:/data").first().waitFor();
+  await page.getByLabel("Volume and path").fill("/srv/feed:/feed");
   await click("Create job");
   await page.getByText("No board is selected yet.").waitFor();
   expect((await read("feed")).body.spec).toMatchObject({
@@ -30,6 +34,12 @@ it("makes a job without YAML, shows results as text, and suspends and deletes a 
     nodeSelector: { matchLabels: { role: "pump" } },
     template: { spec: { containers: [{ image: "farm/feeder:2", command: ["feed", "two bags"] }] } },
   });
+  expect((await read("feed")).body.spec.template.spec.volumes).toMatchObject([{ hostPath: { path: "/srv/feed" } }]);
+
+  const paths = [{ namespaces: ["default"], path: "/srv/feed", node: "pi-1" }];
+  await page.route("**/overview", (route) => route.fulfill({ json: { applications: [], attention: [], paths } }));
+  await page.goto(`${fixture.url}#/storage`);
+  await page.getByRole("row", { name: "/srv/feed" }).getByText("everything is lost with the board").waitFor();
 
   await open("board-job-runs");
   await page.getByRole("region", { name: "Run 6" }).getByText("<img src=x>").waitFor();

@@ -7,14 +7,17 @@ import { LongName } from "../../../dashboard/parts/long-name.tsx";
 import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { sortByName } from "../../../dashboard/state/by-name.ts";
 import { formatCount } from "../../../dashboard/state/format-values.ts";
-import { pods } from "../../../dashboard/store.ts";
+import { pods, seenNamespaces } from "../../../dashboard/store.ts";
+import { sharePath } from "../../../protocol/namespace-share.ts";
 import { overviewPath, overviewSchema } from "../../../protocol/telemetry/overview.ts";
 
 const refreshMs = 30_000;
 
 /** Only the overview has the paths of BoardJobs, because their runs have no topics. */
 async function readPaths(api: KubeApi) {
-  const { paths = [] } = overviewSchema.parse((await api.request({ method: "GET", path: overviewPath })).body);
+  const routes = seenNamespaces.value?.map((namespace) => sharePath(namespace, overviewPath)) ?? [overviewPath];
+  const answers = await Promise.all(routes.map((path) => api.request({ method: "GET", path })));
+  const paths = answers.flatMap(({ body }) => overviewSchema.parse(body).paths ?? []);
   return paths.map(({ path, node, backupAgeMs }) => ({
     path,
     node,
@@ -24,7 +27,7 @@ async function readPaths(api: KubeApi) {
 }
 
 export function HostPaths() {
-  const { value: listed = [] } = useAnswer(readPaths, "host-paths", refreshMs);
+  const { value: listed = [] } = useAnswer(readPaths, String(seenNamespaces.value), refreshMs);
   const written = Array.from(pods.value.values()).flatMap(({ node = "", hostPaths = [] }) =>
     hostPaths.map((each) => ({ ...each, node, key: `${each.path} ${node}` })),
   );
