@@ -16,7 +16,10 @@ beforeEach(async () => {
 });
 afterEach(() => fleet.stop());
 
-async function upgrade(board: string, annotations?: Record<string, string>): Promise<void> {
+async function upgrade(
+  board: string,
+  annotations: Record<string, string> = { "bramble.io/former-folders": "" },
+): Promise<void> {
   fleet.boards.get(board)?.reportNode({}, annotations, ownFeatures);
   await fleet.pass(200);
 }
@@ -51,8 +54,11 @@ async function waitForPods(...expected: string[]): Promise<void> {
 
 it("gives each board its own claim, which updates and a renamed project keep, and then writes nothing", async () => {
   await upgrade("b1");
-  await upgrade("b2");
   await apply("db:1");
+  await fleet.pass(2_000);
+  expect(await volumes()).toHaveLength(1);
+  await upgrade("b2");
+  await fleet.until("both boards have a volume", async () => (await volumes()).length === 2);
   await waitForPods("b1 db:1 data.b1", "b2 db:1 data.b2");
   await fleet.changeLeader();
   await apply("db:2", { project: "store" });
@@ -91,6 +97,8 @@ it("keeps the pod of a board that cannot say where its data is, until that is up
   await apply("db:1", { isFormer: true });
   await waitForPods("b1 db:1", "b2 db:1");
   await upgrade("b1");
+  // A voter of 0.9.0 has dropped the list.
+  await upgrade("b2", {});
   await apply("db:2");
   await waitForPods("b1 db:2 data.b1", "b2 db:1");
   await fleet.pass(15_000);

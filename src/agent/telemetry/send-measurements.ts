@@ -120,7 +120,7 @@ export class MeasurementSender {
     this.#steady = {
       connection: connection && steadyConnection(connection, before.connection),
       ports,
-      volumes: steadyVolumes(volumes, before.volumes),
+      volumes: steadyVolumes(volumes, before.volumes ?? []),
     };
     const bridges = this.#options.bridges?.() ?? [];
     const diskWrites = this.#options.diskWrites?.();

@@ -21,6 +21,7 @@ import { createTheftFinder } from "../../capabilities/theft/leader/stolen-revisi
 import { updatesLeader } from "../../capabilities/updates/leader/updates-leader.ts";
 import { volumesLeader } from "../../capabilities/volumes/leader/volumes-leader.ts";
 import { createClaimsPart } from "../../capabilities/volumes/linux/claims-part.ts";
+import { createFormerFoldersPart } from "../../capabilities/volumes/linux/former-folders-part.ts";
 import { volumesPart } from "../../capabilities/volumes/linux/volumes-part.ts";
 import { openAgentLink } from "../board/agent-link.ts";
 import { foundingFiles } from "../commands/founding-files.ts";
@@ -37,6 +38,7 @@ export const demoMachinery: DemoMachinery = {
   boardParts: (system) => [
     createClaimsPart(system),
     volumesPart,
+    createFormerFoldersPart(async () => []),
     composePart,
     rolloutsPart,
     boardJobsPart,

@@ -2,24 +2,39 @@
  * The folders in which release 0.9.0 kept the volumes of global Compose services. Each becomes its board's claim where it
  * lies, while its containers run (`docs/design/compose.md`). A template names such a folder until its next apply.
  */
+import { declaresFeature } from "../../declared-features.ts";
+import type { Node } from "../../kinds/node.ts";
 import type { Volume } from "../../kinds/volume.ts";
 import { namePerBoardClaim } from "./per-board-claims.ts";
 
 /** It has one folder for each namespace, and in that one for each volume. */
 export const formerFoldersRoot = "/var/lib/bramble-compose";
 
-/** On Nodes, by the board: the namespaces that have such folders on it, with commas between them. */
+/** On Nodes, by the board: the namespaces that have such folders on it, with commas between them; empty for none. */
 export const formerFoldersAnnotation = "bramble.io/former-folders";
 
 export function formerFolderOfNamespace(namespace: string): string {
   return `${formerFoldersRoot}/${namespace}`;
 }
 
-export function hasFormerFolders(
-  node: { readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined } },
-  namespace: string,
-): boolean {
-  return node.metadata.annotations?.[formerFoldersAnnotation]?.split(",").includes(namespace) === true;
+/**
+ * Whether the board has such folders for the namespace; undefined while it has not said so, or cannot take them over. Its
+ * claims must wait then, or they would begin empty beside the data.
+ */
+export function hasFormerFolders(node: Node, namespace: string): boolean | undefined {
+  if (!declaresFeature(node, "PerBoardClaims")) return undefined;
+  return node.metadata.annotations?.[formerFoldersAnnotation]?.split(",").includes(namespace);
+}
+
+/** Whether `hasFormerFolders` gives the same answers for two versions of a Node. */
+export function hasSameFolders(one: Node, other: Node): boolean {
+  const describe = (node: Node) =>
+    declaresFeature(node, "PerBoardClaims") && node.metadata.annotations?.[formerFoldersAnnotation];
+  return describe(one) === describe(other);
+}
+
+export function explainUnknownFolders({ metadata }: Node): string {
+  return `${metadata.name} has not said where it keeps the volumes of global services: connect it, and run \`bramble upgrade\` if it has an earlier release`;
 }
 
 /** Returns the name of the Compose volume if `volume` is such a folder of the namespace. A user's bind mount has no type. */

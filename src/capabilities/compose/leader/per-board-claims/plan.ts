@@ -1,6 +1,5 @@
 /** Decides which claims of its own a pod's board needs, and when a running pod gets them in place of its folders. */
 
-import { declaresFeature } from "../../../../api/declared-features.ts";
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
@@ -88,7 +87,8 @@ export function planClaimsForFolders(pod: Pod): { annotations: Record<string, st
 
 /** Gives a new pod of such a template the claims at once, so that it waits while they are held. */
 export function withClaimsInsteadOfFolders(pod: Pod, node: Node | undefined): Pod {
-  if (listFormerFolders(pod).length === 0 || node === undefined || !declaresFeature(node, "PerBoardClaims")) return pod;
+  const isKnown = node !== undefined && hasFormerFolders(node, pod.metadata.namespace ?? "") !== undefined;
+  if (listFormerFolders(pod).length === 0 || !isKnown) return pod;
   const { annotations, volumes } = planClaimsForFolders(pod);
   return {
     ...pod,

@@ -8,7 +8,7 @@ import {
 import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
-import { formerFoldersAnnotation } from "../../../../api/rules/volumes/former-folders.ts";
+import { hasSameFolders } from "../../../../api/rules/volumes/former-folders.ts";
 import { ownBoardOf, readPerBoardVolumes } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../../../api/volume-names.ts";
@@ -91,12 +91,9 @@ export function perBoardClaimsController(context: ControllerContext, services: C
       watch(pods, ({ type, key, object }) => (type !== "deleted" && indexByBoard(object).length > 0 ? [key] : [])),
       watch(claims, ({ object }) => listPodKeys(ownBoardOf(object))),
       watch(volumes, ({ object }) => listPodKeys(object.metadata.labels?.[boardLabel])),
-      watch(nodes, (change) => {
-        const folders = change.object.metadata.annotations?.[formerFoldersAnnotation];
-        const isSame =
-          change.type === "updated" && change.old.metadata.annotations?.[formerFoldersAnnotation] === folders;
-        return isSame ? [] : listPodKeys(change.key);
-      }),
+      watch(nodes, (change) =>
+        change.type === "updated" && hasSameFolders(change.old, change.object) ? [] : listPodKeys(change.key),
+      ),
     ],
     reconcile,
   });

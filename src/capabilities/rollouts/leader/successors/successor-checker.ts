@@ -1,6 +1,6 @@
 /** Checks all that can be known about a pod's successor before the pod ends (`docs/design/rollouts.md`). */
+
 import { ApiError } from "../../../../api/api-error.ts";
-import { declaresFeature } from "../../../../api/declared-features.ts";
 import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "../../../../api/kinds/apps/deployment.ts";
 import type { StatefulSet } from "../../../../api/kinds/apps/stateful-set.ts";
@@ -18,6 +18,7 @@ import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
 import { decidePlacement } from "../../../../api/rules/daemon-set/placement.ts";
 import { templateHash } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { replacedPodParameter, type SuccessorWait } from "../../../../api/rules/successor-wait.ts";
+import { explainUnknownFolders, hasFormerFolders } from "../../../../api/rules/volumes/former-folders.ts";
 import { namePerBoardClaim, readPerBoardVolumes } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import type { ApiClient } from "../../../../client/api-client.ts";
@@ -183,8 +184,8 @@ export class SuccessorChecker implements SuccessorChecks {
     if (workload.kind !== "DaemonSet") return explainNoBoard(admitted.spec, volumes, this.#nodes.cache.list());
     // A DaemonSet replaces its pods only on the boards that take them.
     const node = this.#nodes.cache.get(old.spec.nodeName ?? "");
-    if (node !== undefined && own.length > 0 && !declaresFeature(node, "PerBoardClaims"))
-      return `${node.metadata.name} runs an earlier release, without claims of its own: run \`bramble upgrade\``;
+    if (node !== undefined && own.length > 0 && hasFormerFolders(node, workload.metadata.namespace ?? "") === undefined)
+      return explainUnknownFolders(node);
     return node && explainNoRoom(old, admitted, node, this.#podsOn(node.metadata.name));
   }
 

@@ -1,4 +1,5 @@
 /** Binds PersistentVolumeClaims to volumes, and protects claims that pods use from deletion. */
+
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import {
@@ -8,6 +9,7 @@ import {
 import { podResource } from "../../../../api/kinds/pod.ts";
 import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
 import { dataSourceOf } from "../../../../api/rules/volumes/data-source.ts";
+import { hasSameFolders } from "../../../../api/rules/volumes/former-folders.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { defineController, watch } from "../../../../client/define-controller.ts";
@@ -154,6 +156,9 @@ export function claimsController(context: ControllerContext): Controller {
           : [`${spec.claimRef.namespace ?? ""}/${spec.claimRef.name ?? ""}`],
       ),
       watch(classes, unboundClaimKeys),
+      watch(nodes, (change) =>
+        change.type === "updated" && hasSameFolders(change.old, change.object) ? [] : unboundClaimKeys(),
+      ),
       watch(claims, ({ object }) => {
         const key = objectKey(object);
         return unboundClaimKeys().filter((other) => cloneSourceKey(claims.cache.get(other)) === key);

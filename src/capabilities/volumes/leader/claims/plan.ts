@@ -1,6 +1,5 @@
 /** Decides the next step for a claim or volume. Each is one write, so a new leader can continue after any. */
 
-import { declaresFeature } from "../../../../api/declared-features.ts";
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
@@ -8,7 +7,11 @@ import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
 import { dataSourceOf } from "../../../../api/rules/volumes/data-source.ts";
-import { formerFolderOfNamespace, hasFormerFolders } from "../../../../api/rules/volumes/former-folders.ts";
+import {
+  explainUnknownFolders,
+  formerFolderOfNamespace,
+  hasFormerFolders,
+} from "../../../../api/rules/volumes/former-folders.ts";
 import { isTiedByUse, listUsedBoards } from "../../../../api/rules/volumes/host-path-boards.ts";
 import {
   diskBytes,
@@ -164,10 +167,9 @@ function planUnboundClaim(snapshot: ClaimSnapshot): ClaimStep {
     const message = "waiting for first consumer to be created before binding";
     return { step: "explain", type: "Normal", reason: "WaitForFirstConsumer", message };
   }
-  const isPerBoard = perBoardVolumeOf(claim) !== undefined;
-  // Only a board with this feature says whether it has the claim's data in a folder.
-  if (isPerBoard && !declaresFeature(node, "PerBoardClaims"))
-    return warningStep("ProvisioningFailed", `${node.metadata.name} runs an earlier release: run \`bramble upgrade\``);
+  const { namespace = "" } = claim.metadata;
+  const mayHaveFolder = perBoardVolumeOf(claim) !== undefined && hasFormerFolders(node, namespace);
+  if (mayHaveFolder === undefined) return warningStep("ProvisioningFailed", explainUnknownFolders(node));
   if (claim.spec.volumeMode === "Block") {
     return warningStep(
       "ProvisioningFailed",
@@ -178,9 +180,8 @@ function planUnboundClaim(snapshot: ClaimSnapshot): ClaimStep {
   if (mistake !== undefined) return warningStep("ProvisioningFailed", mistake);
   const origin = findCloneSource(snapshot, node.metadata.name);
   if ("step" in origin) return origin;
-  const { namespace = "" } = claim.metadata;
   // The board takes a folder over by a rename, which works only beside it.
-  const disk = isPerBoard && hasFormerFolders(node, namespace) ? formerFolderOfNamespace(namespace) : undefined;
+  const disk = mayHaveFolder ? formerFolderOfNamespace(namespace) : undefined;
   const volume = buildLocalVolume(claim, storageClass, node.metadata.name, origin.cloneOf, disk);
   return { step: "createVolume", volume };
 }
