@@ -19,7 +19,7 @@ let fleet: SmallFleet;
 afterEach(() => fleet.stop());
 
 /** Starts a fleet whose boards all run `web`, behind a Service. */
-async function startFleet(count: number, serviceSpec: object = {}): Promise<void> {
+async function startFleet(count: number, serviceSpec: object = {}, annotations = {}): Promise<void> {
   fleet = await SmallFleet.start(Array.from({ length: count }, (_, at) => `b${at + 1}`));
   const updateStrategy = { rollingUpdate: { maxUnavailable: "25%" } };
   await fleet.client.create(daemonSetResource, {
@@ -27,7 +27,7 @@ async function startFleet(count: number, serviceSpec: object = {}): Promise<void
     metadata: web,
   });
   const service = makeService("web", { spec: { clusterIP: "", ...serviceSpec } });
-  await fleet.client.create(serviceResource, { ...service, metadata: web });
+  await fleet.client.create(serviceResource, { ...service, metadata: { ...web, annotations } });
   await finishRollout(1);
 }
 
@@ -87,6 +87,12 @@ describe("a Service with `internalTrafficPolicy: Local`", () => {
     await fleet.until("the board has forgotten them", () => addressesOn("b2").length === 0);
     await fleet.client.mergePatch(serviceResource, web, { spec: { internalTrafficPolicy: "Cluster" } });
     await fleet.until("the Service leads to all pods", () => addressesOn("b2").length === 5);
+  });
+
+  it("costs nothing either as the address of a global Compose service", async () => {
+    await startFleet(3, { internalTrafficPolicy: "Local" }, { "bramble.io/all-ports": "1/1" });
+    await rollOut();
+    expect(sentTo("b2", "fleet")).toEqual([]);
   });
 
   it.each([{ type: "NodePort" }, { clusterIP: "None" }, { externalIPs: ["192.0.2.7"] }])(

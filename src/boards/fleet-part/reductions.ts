@@ -7,6 +7,7 @@ import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts"
 import type { Service } from "../../api/kinds/service.ts";
 import type { ObjectMeta } from "../../api/meta/object-meta.ts";
 import { composeProjectLabel } from "../../api/rules/applications/application-ref.ts";
+import { readAllPorts } from "../../api/services/all-ports.ts";
 import { hasComposePorts, isComposeName } from "../../api/services/compose-name.ts";
 import { fixedAddressesAnnotation, listFixedAddresses } from "../../api/services/fixed-addresses.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
@@ -62,7 +63,9 @@ export function isServedLocally(service: Service, hooks: readonly SliceHooks[]):
   if (internalTrafficPolicy !== "Local" || type !== "ClusterIP" || clusterIP === "None") return false;
   if (externalIPs.length > 0 || Object.keys(selector).length === 0) return false;
   const { labels, annotations } = serviceForBoards(service, hooks).metadata;
-  return labels === undefined && annotations === undefined && !hooks.some((each) => each.usesEndpointsOf?.(service));
+  // The names of an address for every port lead to that address, and not to its endpoints.
+  const hasOwnNames = annotations !== undefined && readAllPorts(service.metadata.annotations) === undefined;
+  return labels === undefined && !hasOwnNames && !hooks.some((each) => each.usesEndpointsOf?.(service));
 }
 
 /** Reduces an EndpointSlice to the fields that boards need. Undefined if it belongs to no Service. */

@@ -5,7 +5,7 @@ import type { FeatureUser } from "./feature-use.ts";
 import { findFixedAddressProblem, fixedAddressElements } from "./fixed-addresses.ts";
 import { type ForwardingRules, whyExternalPortReserved, whyNodePortReserved } from "./forwarding-rules.ts";
 import { hostPortClaims, serviceClaims } from "./port-claims.ts";
-import { hostPortElements, isOnAllAddresses, serviceElements } from "./service-elements.ts";
+import { hostPortElements, isOnAllAddresses, isOwnBoardsPort, serviceElements } from "./service-elements.ts";
 import { featuresUsedBy, type ServiceFeature, withoutFeatures } from "./service-features.ts";
 
 /**
@@ -18,11 +18,12 @@ export function serviceFeatureUse(
   further: readonly string[] = [],
 ): FeatureUser {
   const { namespace, name, uid = "", clusterIP, externalIPs, loadBalancerIPs } = service;
-  const served = { ...service, loadBalancerIPs: [...loadBalancerIPs, ...further] };
   const hasRules = clusterIP !== undefined;
   const features = hasRules ? featuresUsedBy(service) : new Set<ServiceFeature>();
   const subject = { kind: "Service", namespace, name, uid } as const;
   const { ownAddress } = rules();
+  const balancers = loadBalancerIPs.filter((address) => address === ownAddress || !isOwnBoardsPort(service));
+  const served = { ...service, loadBalancerIPs: [...balancers, ...further] };
   return {
     subject,
     features,

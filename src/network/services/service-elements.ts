@@ -42,7 +42,7 @@ export function serviceElements(service: BoardService, rules: ForwardingRules): 
       (address) => isAddress(address) && whyExternalPortReserved(address, port, rules) === undefined,
     );
     const outside = [...external, ...balancers];
-    for (const address of outside) elements.set(`addresses ${key(address)}`, markOf(false));
+    for (const address of outside) elements.set(`addresses ${key(address)}`, markOf(isOwnBoardsPort(service)));
     const hasNodePort = port.nodePort !== undefined && whyNodePortReserved(port, rules) === undefined;
     const nodePort = hasNodePort ? `${port.protocol.toLowerCase()} . ${port.nodePort}` : undefined;
     if (nodePort !== undefined) elements.set(`ports ${nodePort}`, markOf(false));
@@ -59,9 +59,16 @@ export function serviceElements(service: BoardService, rules: ForwardingRules): 
   return elements;
 }
 
+/** Whether the Service stands in for the host ports of a global Compose service: each board serves only its own address. */
+export function isOwnBoardsPort({ isAtAllAddresses, internalLocal }: BoardService): boolean {
+  return isAtAllAddresses === true && internalLocal;
+}
+
 /** Returns the elements that forward every port. Without an endpoint there are none, and connections are refused. */
-function allPortsElements({ allPorts, endpoints }: BoardService, clusterAddress: number): Map<string, string> {
-  const ranked = allPorts === undefined ? [] : rankEndpoints(endpoints);
+function allPortsElements(service: BoardService, clusterAddress: number): Map<string, string> {
+  const { allPorts, endpoints, internalLocal } = service;
+  const ranked =
+    allPorts === undefined ? [] : rankEndpoints(endpoints.filter(({ isLocal }) => isLocal || !internalLocal));
   const target = ranked[(allPorts?.index ?? 0) % ranked.length];
   if (target === undefined) return new Map();
   const mark = allPortsMark(clusterAddress);

@@ -8,7 +8,7 @@ import type { BoardService } from "../../../api/services/board-service.ts";
 import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "../../../api/services/cluster-dns.ts";
 import { isAddress } from "../../../lib/resolv-conf.ts";
 import { annotationItems, listServiceAliases } from "../contract/annotations.ts";
-import { formatNetworkDomain, listMemberAddresses, listMemberNames, readMembership } from "../contract/networks.ts";
+import { listServiceNames } from "../contract/networks.ts";
 import { hasPodField, podFieldPaths } from "../contract/pod-fields.ts";
 import {
   domainNameAnnotation,
@@ -72,7 +72,8 @@ function expandHostname(name: string, pod: Pod): string {
 export function findServiceAddresses(pod: Pod, name: string, facts: Omit<NameFacts, "boardAddress">): string[] {
   if (facts.podAddress !== undefined && annotationItems(pod.metadata, ownNamesAnnotation).includes(name))
     return [facts.podAddress];
-  return listServiceHosts(pod, facts, []).flatMap(({ ip, hostnames }) => (hostnames.includes(name) ? ip : []));
+  const hosts = listServiceHosts(pod, facts, []).filter(({ hostnames }) => hostnames.includes(name));
+  return [...new Set(hosts.map(({ ip }) => ip))];
 }
 
 /** Lists the pod's full name before its short one, because `hostname -f` prints the first. */
@@ -117,10 +118,10 @@ function listServiceHosts(
 
 function listHostsInDomain(service: BoardService, domain: string): HostAlias[] {
   const { namespace, name, clusterIP, endpoints } = service;
-  const network = readMembership(service)?.networks.find((each) => formatNetworkDomain(each, clusterDomain) === domain);
-  if (network !== undefined)
-    return listMemberAddresses(service).map((ip) => ({ ip, hostnames: listMemberNames(network) }));
-  if (domain !== `${namespace}.svc.${clusterDomain}`) return [];
+  const hosts = listServiceNames(service, clusterDomain)
+    .filter((each) => each.domain === domain)
+    .flatMap(({ names, addresses }) => addresses.map((ip) => ({ ip, hostnames: [...names] })));
+  if (domain !== `${namespace}.svc.${clusterDomain}`) return hosts;
   const addresses = clusterIP ? [clusterIP] : endpoints.filter(({ ready }) => ready).map(({ address }) => address);
-  return addresses.map((ip) => ({ ip, hostnames: [name, ...listServiceAliases(service)] }));
+  return [...addresses.map((ip) => ({ ip, hostnames: [name, ...listServiceAliases(service)] })), ...hosts];
 }

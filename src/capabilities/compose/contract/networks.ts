@@ -5,6 +5,7 @@ import type { BoardService } from "../../../api/services/board-service.ts";
 import { rankEndpoints } from "../../../api/services/usable-endpoints.ts";
 import { hashName } from "../../../lib/hash-name.ts";
 import { type Annotated, networksAnnotation } from "./annotations.ts";
+import { formatSiblingDomain, readSiblingGroups } from "./siblings.ts";
 
 const networkSchema = z.object({
   /** The name that Docker would give the network, such as `home_default`. */
@@ -106,12 +107,48 @@ export function formatNetworkDomain({ namespace, name }: GrantedNetwork, cluster
 }
 
 /** Lists the names of a service on one of its networks. As with Docker, each is also `NAME.NETWORK`. */
-export function listMemberNames({ name, aliases }: Membership["networks"][number]): string[] {
+export function listMemberNames({ name, aliases }: RequestedNetwork): string[] {
   return aliases.flatMap((alias) => [alias, `${alias}.${name.toLowerCase()}`]);
 }
 
+/** Lists Swarm's `tasks.NAME` for a service on one of its networks. Those names lead to all its pods. */
+function listTaskNames({ aliases }: RequestedNetwork, { containers = [] }: Membership): string[] {
+  // The first alias is the service's name, which may be its `container_name` too.
+  return aliases.filter((alias, index) => index === 0 || !containers.includes(alias)).map((alias) => `tasks.${alias}`);
+}
+
+/** Lists the names of a Compose service in each of the domains for search lists, with the addresses that they lead to. */
+export function listServiceNames(service: BoardService, clusterDomain: string): readonly NamesInDomain[] {
+  const { namespace, clusterIP, endpoints } = service;
+  const membership = readMembership(service);
+  const pods = rankEndpoints(endpoints).map(({ address }) => address);
+  const onNetworks = membership?.networks.flatMap((network) => {
+    const domain = formatNetworkDomain(network, clusterDomain);
+    return [
+      { domain, names: listMemberNames(network), addresses: listMemberAddresses(service) },
+      { domain, names: listTaskNames(network, membership), addresses: pods },
+    ];
+  });
+  // These exist also without a pod. Otherwise the search would go on, and find the pods of other boards.
+  const forSiblings = readSiblingGroups(service).flatMap(({ callers, names }) =>
+    callers.map((caller) => ({
+      domain: formatSiblingDomain(namespace, caller, clusterDomain),
+      names,
+      addresses: clusterIP === undefined ? [] : [clusterIP],
+    })),
+  );
+  const tasks = { domain: `${namespace}.svc.${clusterDomain}`, names: [`tasks.${service.name}`], addresses: pods };
+  return [...(onNetworks ?? []), ...forSiblings, ...(service.isComposeName ? [tasks] : [])];
+}
+
+interface NamesInDomain {
+  readonly domain: string;
+  readonly names: readonly string[];
+  readonly addresses: readonly string[];
+}
+
 /** Lists the addresses of a service on its networks. As with Docker, there are none while it has no pod. */
-export function listMemberAddresses(service: BoardService): readonly string[] {
+function listMemberAddresses(service: BoardService): readonly string[] {
   const { clusterIP, allPorts } = service;
   const pods = rankEndpoints(service.endpoints);
   // Without an answer here, the search would go on to the namespace's domain, and find the other project's service.

@@ -8,10 +8,12 @@ import { oldAndNewObjects } from "../../../client/define-controller.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { aliasesAnnotation } from "../contract/annotations.ts";
 import { networkGrant, networkRequest, readMembership } from "../contract/networks.ts";
+import { readSiblingGroups, siblingNames } from "../contract/siblings.ts";
 import { planPodNames } from "./networks/pod-names.ts";
 
 const byNamespace = ({ metadata }: ApiObject): readonly string[] => [metadata.namespace ?? ""];
-const byNamespaceIfMember = (service: ApiObject) => (readMembership(service.metadata) ? byNamespace(service) : []);
+const byNamespaceIfMember = (service: ApiObject) =>
+  readMembership(service.metadata) || readSiblingGroups(service.metadata).length > 0 ? byNamespace(service) : [];
 
 export const composeSlices: SliceExtension = ({ informers, touch }) => {
   const services = informers.for(serviceResource);
@@ -26,7 +28,13 @@ export const composeSlices: SliceExtension = ({ informers, touch }) => {
       touch(podsIn.get(namespace).flatMap(({ spec }) => spec.nodeName ?? []));
   });
   return {
-    serviceAnnotations: () => [aliasesAnnotation, allPortsAnnotation, networkRequest.key, networkGrant.key],
+    serviceAnnotations: () => [
+      aliasesAnnotation,
+      allPortsAnnotation,
+      networkRequest.key,
+      networkGrant.key,
+      siblingNames.key,
+    ],
     adaptPod(pod) {
       const { namespace = "" } = pod.metadata;
       const added = membersIn.get(namespace).length > 0 ? planPodNames(pod, servicesIn.get(namespace)) : undefined;

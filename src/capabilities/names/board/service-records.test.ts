@@ -84,6 +84,7 @@ describe("a Compose service's records", () => {
   it("have its name, also followed by the network's", () => {
     const text = records({ annotations: buildAnnotations(false), endpoints: [anEndpoint({})] });
     expect(text.match(/^db.*(?=\.n-)/gm)).toEqual(["db", "db.shop_back"]);
+    expect(text).toMatch(/^tasks\.db\.n-\S+ A 10\.42\./m);
   });
 
   it("exist without a pod only if another project has the same name", () => {

@@ -1,12 +1,7 @@
 /** The DNS records of one Service, as defined by Kubernetes' specification of DNS-based service discovery (1.1.0). */
 import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
 import { listServiceAliases } from "../../compose/contract/annotations.ts";
-import {
-  formatNetworkDomain,
-  listMemberAddresses,
-  listMemberNames,
-  readMembership,
-} from "../../compose/contract/networks.ts";
+import { listServiceNames } from "../../compose/contract/networks.ts";
 
 /** A DNS record in zone file format, without TTL and class: `web.default.svc.cluster.local. A 10.43.0.7`. */
 export type ZoneRecord = string;
@@ -24,15 +19,14 @@ export function serviceRecords(service: BoardService, domain: string): readonly 
   return [...own, ...aliases.filter(isDomainName).flatMap(addresses), ...networkRecords(service, domain)];
 }
 
-/** Builds the names of a Compose service on each of its networks. */
-function networkRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
-  const networks = readMembership(service)?.networks ?? [];
-  if (networks.length === 0) return [];
-  const addresses = listMemberAddresses(service);
-  return networks
-    .flatMap((network) => listMemberNames(network).map((name) => `${name}.${formatNetworkDomain(network, domain)}`))
-    .filter(isDomainName)
-    .flatMap((name) => addresses.map((address) => `${name}. A ${address}`));
+/** Builds the names of a Compose service on each of its networks, and for its siblings. */
+function networkRecords(service: BoardService, clusterDomain: string): readonly ZoneRecord[] {
+  return listServiceNames(service, clusterDomain).flatMap(({ domain, names, addresses }) =>
+    names
+      .map((name) => `${name}.${domain}`)
+      .filter(isDomainName)
+      .flatMap((name) => addresses.map((address) => `${name}. A ${address}`)),
+  );
 }
 
 function recordsWithoutAliases(service: BoardService, domain: string): readonly ZoneRecord[] {

@@ -76,6 +76,8 @@ export function readService(
     externalName: undefined,
     ports: list("ports").map(readPort),
     affinitySeconds: affinity === undefined ? undefined : Number(affinity),
+    allPorts: options.has("all-ports") ? { index: 0, count: 1 } : undefined,
+    isAtAllAddresses: options.has("compose-ports"),
     internalLocal: options.get("internal") === "Local",
     externalLocal: options.get("external") === "Local",
     healthCheckNodePort: undefined,

@@ -73,7 +73,7 @@ export function convertBalenaSettings(service: Value, conversion: Conversion): v
   if (labels.size > 0 && !service.map().has("deploy"))
     conversion.note(
       conversion.project.model,
-      "balena runs each service on every device, but a service here runs on one board: give it `deploy: {mode: global}` to run it on all",
+      "balena runs each service on every device, but a service here runs on one board: give every service `deploy: {mode: global}`, so that each board runs its own copy of the project",
     );
   for (const [name, label] of labels) {
     const remedy = obeyLabel(name, label, service, conversion);

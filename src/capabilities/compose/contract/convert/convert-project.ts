@@ -11,9 +11,9 @@ import { convertContainer } from "./container.ts";
 import { Conversion, type ConvertedObject, type ConvertOptions, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import { type DraftPod, groupServicesIntoPods } from "./draft-pod.ts";
 import { addFixedAddresses } from "./fixed-addresses.ts";
-import { publishOnFleetNetwork, refuseOtherNetworks } from "./fleet-network.ts";
+import { listMappedPorts, publishOnFleetNetwork, refuseOtherNetworks } from "./fleet-network.ts";
 import { warnOfDividedVolumes, warnOfWrittenHostPaths } from "./mounts.ts";
-import { addDnsNames } from "./network.ts";
+import { addDnsNames, addSiblingNames } from "./network.ts";
 import { addNetworkPolicies } from "./network-policies.ts";
 import { placementFields, placePods } from "./placement.ts";
 import { warnOfNetworkSettings } from "./project-networks.ts";
@@ -66,6 +66,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     if (!pod.isOnFleetNetwork) addDnsNames(pod, conversion);
     else refuseOtherNetworks(pod);
     const ports = readPorts(pod, conversion);
+    addSiblingNames(pod, pods, listMappedPorts(ports, pod), conversion);
     pod.meetsAtLocalhost =
       hasHostNetwork && !pod.isGlobal && (pod.isOnHostNetwork || (ports.length > 0 && pod.replicas <= 1));
     pod.hasPublishedPorts = ports.length > 0;

@@ -21,7 +21,7 @@ export function refuseOtherNetworks({ main, isOnHostNetwork }: DraftPod): void {
 
 /** Adds the Service, and returns the container's ports. A port that asks for one board's address stays a host port. */
 export function publishOnFleetNetwork(ports: readonly Port[], pod: DraftPod, conversion: Conversion): Fields[] {
-  const published = ports.filter((port) => port.published !== undefined && !port.address && !port.isHostMode);
+  const published = ports.filter(isPortOfService);
   const others = ports.filter((port) => !published.includes(port));
   const isPublished = published.length > 0;
   const exposed = readExposedPorts(pod);
@@ -44,6 +44,16 @@ export function publishOnFleetNetwork(ports: readonly Port[], pod: DraftPod, con
   ];
   // Two ports of the Service may lead to one port of the container.
   return [...new Map(containerPorts.map((port) => [`${port["containerPort"]} ${port["protocol"]}`, port])).values()];
+}
+
+function isPortOfService({ published, address, isHostMode }: Port): boolean {
+  return published !== undefined && !address && !isHostMode;
+}
+
+/** Lists the ports at which the name of a service on the fleet's network leads to another port of its container. */
+export function listMappedPorts(ports: readonly Port[], pod: DraftPod): Fields[] {
+  if (!pod.isOnFleetNetwork) return [];
+  return ports.filter((port) => isPortOfService(port) && port.published !== port.target).map(buildServicePort);
 }
 
 function readExposedPorts({ services }: DraftPod): ServicePort[] {

@@ -54,7 +54,8 @@ it("tells a project of an earlier release what is cut off now", () => {
 it.each([
   ["scale: 2", ["a-address", "a-address-2"]],
   ["scale: 9", []],
-  ["deploy: {mode: global}", []],
+  ["deploy: {mode: global}", ["a-address"]],
+  ["deploy: {mode: global, endpoint_mode: vip}", []],
   ["deploy: {endpoint_mode: dnsrr}", []],
   ["network_mode: host", []],
   ["network_mode: none", []],

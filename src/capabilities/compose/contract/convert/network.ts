@@ -2,14 +2,18 @@
 
 import { allPortsAnnotation } from "../../../../api/services/all-ports.ts";
 import { aliasesAnnotation, appNameLabel, networkOfAnnotation, networksAnnotation } from "../annotations.ts";
-import type { NetworkRequest } from "../networks.ts";
+import { listMemberNames, type NetworkRequest } from "../networks.ts";
+import { type SiblingGroup, siblingNames } from "../siblings.ts";
 import type { Value } from "../value.ts";
-import type { Conversion, Fields } from "./conversion.ts";
+import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { type JoinedNetwork, readJoinedNetworks, shareNetwork } from "./project-networks.ts";
+import { listLocalCallers } from "./siblings.ts";
 
 /** The most replicas that get an address each. With more, the names resolve to the pods' own addresses. */
 const addressesMax = 8;
+/** A Service with an address must list a port. */
+const placeholderPort = { name: "all", port: 1 };
 
 export function addService(
   pod: DraftPod,
@@ -55,8 +59,7 @@ export function addDnsNames(pod: DraftPod, conversion: Conversion): void {
       pod,
       replica === 1 ? "-address" : `-address-${replica}`,
       conversion,
-      // A Service with an address must list a port.
-      { publishNotReadyAddresses: true, ports: [{ name: "all", port: 1 }] },
+      { publishNotReadyAddresses: true, ports: [placeholderPort] },
       { [allPortsAnnotation]: `${replica}/${count}`, [networksAnnotation]: formatRequest([replica]) },
     );
   adviseOnNames(pod, conversion);
@@ -66,6 +69,43 @@ export function addDnsNames(pod: DraftPod, conversion: Conversion): void {
       value,
       `the network ${name} now joins all projects that name it, and their short names resolve on it: ${scope === "named" ? "remove its name" : "remove external"} to keep it to this project`,
     );
+}
+
+/**
+ * Gives a global service a lasting address that leads each board to its own pod, and the names at which its siblings find
+ * that address. `mapped` are the ports of the service's name that lead to other ports of the container.
+ */
+export function addSiblingNames(
+  pod: DraftPod,
+  pods: readonly DraftPod[],
+  mapped: readonly Fields[],
+  conversion: Conversion,
+): void {
+  const byNames = new Map<string, SiblingGroup>();
+  for (const caller of listLocalCallers(pod, pods, conversion)) {
+    const names = listNamesFor(caller, pod, conversion);
+    if (names.length > 0) byNames.getOrInsert(names.join(), { callers: [], names }).callers.push(caller.name);
+  }
+  if (byNames.size === 0) return;
+  addService(
+    pod,
+    "-address",
+    conversion,
+    { publishNotReadyAddresses: true, internalTrafficPolicy: "Local", ports: omitIfEmpty(mapped) ?? [placeholderPort] },
+    { [allPortsAnnotation]: "1/1", ...siblingNames.entry([...byNames.values()]) },
+  );
+}
+
+/** Lists the names by which `caller` finds `target`: those on their common networks, or else in their namespace. */
+function listNamesFor(caller: DraftPod, target: DraftPod, conversion: Conversion): string[] {
+  const isOutside = (pod: DraftPod) => pod.isOnHostNetwork || pod.isOnFleetNetwork;
+  const networks = readJoinedNetworks(target.main, conversion);
+  const joined = readJoinedNetworks(caller.main, conversion);
+  if ((networks.length === 0 && !isOutside(target)) || (joined.length === 0 && !isOutside(caller))) return [];
+  const common = networks.filter((network) => shareNetwork(joined, [network]));
+  const names = buildRequest(target, common, [1], conversion).networks.flatMap(listMemberNames);
+  if (isOutside(caller) || isOutside(target)) names.push(target.name, ...listNamespaceAliases(target, conversion));
+  return names.length === 0 ? [] : toDnsNames([...names, `${target.name}.${conversion.namespace}`]);
 }
 
 function adviseOnNames({ main, name, isRenamed }: DraftPod, { project, namespace }: Conversion): void {

@@ -1,7 +1,7 @@
 /** Which boards may run a pod, and which pods must stay together on the board with their data. */
 
 import { boardClaimName } from "../../../../api/rules/applications/board-claim.ts";
-import type { LabelRequirement } from "../../../../api/selectors/label-selector.ts";
+import { type LabelRequirement, matchesRequirement } from "../../../../api/selectors/label-selector.ts";
 import { labelKey, labelValue } from "../../../../api/validation/names.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
 import { isWithin } from "../../../../lib/is-within.ts";
@@ -28,10 +28,11 @@ export interface Placement {
   readonly preferredBoard?: string | undefined;
 }
 
+const systemLabel = "kubernetes.io/os";
 const nodeLabels: Readonly<Record<string, string>> = {
   "node.hostname": hostnameLabel,
   "node.platform.arch": "kubernetes.io/arch",
-  "node.platform.os": "kubernetes.io/os",
+  "node.platform.os": systemLabel,
 };
 
 function normalizeArchitecture(name: string): string {
@@ -139,32 +140,52 @@ function refuseContradictions(rules: readonly Rule[]): void {
   }
 }
 
+function listConstraints(service: Value): readonly Value[] {
+  return service.get("deploy", "placement")?.itemsAt("constraints") ?? [];
+}
+
+/** Returns undefined for a constraint that boards cannot be compared with. */
+function parseConstraint(from: Value): Rule | undefined {
+  const [, name = "", sign, value = ""] = /^\s*([\w./-]+)\s*([=!]=)\s*(.*)$/.exec(from.text().trim()) ?? [];
+  if (name === "node.role")
+    return {
+      key: "node-role.kubernetes.io/voter",
+      operator: (value === "manager") === (sign === "==") ? "Exists" : "DoesNotExist",
+      from,
+    };
+  const key = ownValue(nodeLabels, name) ?? /^node\.labels\.(.+)/.exec(name)?.[1];
+  if (key === undefined || labelKey(key) !== undefined || labelValue(value) !== undefined) return undefined;
+  return {
+    key,
+    operator: sign === "==" ? "In" : "NotIn",
+    values: [name.endsWith(".arch") ? normalizeArchitecture(value) : value],
+    from,
+  };
+}
+
+/**
+ * Lists the conditions by which the file keeps a pod to some boards. `platform` only describes the image, and every board
+ * has Linux, so those are left out.
+ */
+export function listBoardRequirements({ services }: DraftPod): LabelRequirement[] {
+  return services
+    .flatMap((service) => [
+      ...listConstraints(service).flatMap((from) => parseConstraint(from) ?? []),
+      ...readBoardSelector(service),
+    ])
+    .map(({ key, operator, values = [] }) => ({ key, operator, values }))
+    .filter((rule) => rule.key !== systemLabel || !matchesRequirement(rule, { [systemLabel]: "linux" }));
+}
+
 function readPlacementRules(service: Value, conversion: Conversion): Rule[] {
   const platform = service.get("platform");
   const architecture = platform?.text().split("/")[1];
-  const rules = (service.get("deploy", "placement")?.itemsAt("constraints") ?? []).flatMap((from): Rule[] => {
-    const [, name = "", sign, value = ""] = /^\s*([\w./-]+)\s*([=!]=)\s*(.*)$/.exec(from.text().trim()) ?? [];
-    if (name === "node.role")
-      return [
-        {
-          key: "node-role.kubernetes.io/voter",
-          operator: (value === "manager") === (sign === "==") ? "Exists" : "DoesNotExist",
-          from,
-        },
-      ];
-    const key = ownValue(nodeLabels, name) ?? /^node\.labels\.(.+)/.exec(name)?.[1];
-    if (key === undefined || labelKey(key) !== undefined || labelValue(value) !== undefined)
-      throw from.error(
-        `the constraint ${from.quotedText()} cannot be met: compare node.hostname, node.role, node.platform.arch or node.labels.NAME with == or !=`,
-      );
-    return [
-      {
-        key,
-        operator: sign === "==" ? "In" : "NotIn",
-        values: [name.endsWith(".arch") ? normalizeArchitecture(value) : value],
-        from,
-      },
-    ];
+  const rules = listConstraints(service).map((from) => {
+    const rule = parseConstraint(from);
+    if (rule !== undefined) return rule;
+    throw from.error(
+      `the constraint ${from.quotedText()} cannot be met: compare node.hostname, node.role, node.platform.arch or node.labels.NAME with == or !=`,
+    );
   });
   if (platform === undefined || !architecture) return rules;
   // An arm64 board also runs images for arm.

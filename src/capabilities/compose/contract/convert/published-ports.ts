@@ -7,6 +7,7 @@ import type { Conversion, Fields } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { isOnlyOnLan } from "./fixed-addresses.ts";
 import { addService } from "./network.ts";
+import { servesOwnBoard } from "./siblings.ts";
 
 export interface Port {
   readonly value: Value;
@@ -160,6 +161,7 @@ function addPortServices(
       {
         type,
         allocateLoadBalancerNodePorts: isBalancer ? false : undefined,
+        internalTrafficPolicy: isBalancer && servesOwnBoard(pod) ? "Local" : undefined,
         // Docker also forwards to an unhealthy container. With several replicas, prefer the healthy ones.
         publishNotReadyAddresses: pod.replicas <= 1 || undefined,
         ports: group.map(({ target, published: port = target, protocol }) => ({

@@ -5,31 +5,50 @@ import { readAllPorts } from "../../../../api/services/all-ports.ts";
 import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "../../../../api/services/cluster-dns.ts";
 import { appNameLabel } from "../../contract/annotations.ts";
 import { formatNetworkDomain, formatNetworkKey } from "../../contract/networks.ts";
+import { formatSiblingDomain, readSiblingGroups } from "../../contract/siblings.ts";
 import { isPodOfMember, listMembers, type Member } from "./members.ts";
 
 /** The space for these domains in the search list. musl ignores a list of more than 256 characters. */
 const domainsLengthMax = 180;
 
-/** Returns the annotations for the pod; undefined if it is on no network. `services` are those of its namespace. */
+/** Returns the annotations for the pod; undefined if it needs none. `services` are those of its namespace. */
 export function planPodNames(pod: Pod, services: readonly Service[]): Readonly<Record<string, string>> | undefined {
   const members = listMembers(services);
   const own = members.find((member) => isPodOfMember(pod, member));
-  if (own === undefined || own.networks.length === 0) return undefined;
+  const { namespace = "", labels } = pod.metadata;
+  const app = labels?.[appNameLabel] ?? "";
+  const local = services.filter(({ metadata }) =>
+    readSiblingGroups(metadata).some(({ callers }) => callers.includes(app)),
+  );
+  const first = local.length === 0 ? [] : [formatSiblingDomain(namespace, app, clusterDomain)];
+  if (own === undefined || own.networks.length === 0)
+    return local.length === 0
+      ? undefined
+      : { [searchDomainsAnnotation]: [...first, `${namespace}.svc.${clusterDomain}`].join(",") };
   // A program may listen at its service's name, which must then be the pod's own address.
-  const isOnlyReplica = readAllPorts(own.service.metadata.annotations)?.count === 1;
+  const isOwnName =
+    readAllPorts(own.service.metadata.annotations)?.count === 1 ||
+    local.some(({ spec }) => spec.selector?.[appNameLabel] === app);
   const names = new Set(own.networks.flatMap(({ aliases }) => aliases));
   return {
-    [searchDomainsAnnotation]: listSearchDomains(own, members, services).join(","),
-    ...(isOnlyReplica && { [ownNamesAnnotation]: [...names].join(",") }),
+    [searchDomainsAnnotation]: listSearchDomains(own, first, members, services).join(","),
+    ...(isOwnName && { [ownNamesAnnotation]: [...names].join(",") }),
   };
 }
 
-function listSearchDomains(own: Member, members: readonly Member[], services: readonly Service[]): readonly string[] {
+/** `first` come before the domains of the networks, and are never left out. */
+function listSearchDomains(
+  own: Member,
+  first: readonly string[],
+  members: readonly Member[],
+  services: readonly Service[],
+): readonly string[] {
   const namespaceDomain = `${own.namespace}.svc.${clusterDomain}`;
   // The project's own networks come first, so that another project cannot take over a name such as `db`.
-  const domains = own.networks
+  const ofNetworks = own.networks
     .toSorted((one, other) => Number(other.scope === "project") - Number(one.scope === "project"))
     .map((network) => formatNetworkDomain(network, clusterDomain));
+  const domains = [...first, ...ofNetworks];
   const joined = new Set(own.networks.map(formatNetworkKey));
   const isStranger = ({ networks }: Member) => !networks.some((each) => joined.has(formatNetworkKey(each)));
   const apps = new Set<string | undefined>(members.map(({ app }) => app));
@@ -44,6 +63,6 @@ function listSearchDomains(own: Member, members: readonly Member[], services: re
   const hasRenamed = members.some((member) => member.isRenamed && !isStranger(member));
   const short = hasRenamed
     ? all
-    : [namespaceDomain, ...shared.map((network) => formatNetworkDomain(network, clusterDomain))];
+    : [...first, namespaceDomain, ...shared.map((network) => formatNetworkDomain(network, clusterDomain))];
   return short.filter((_, index) => short.slice(0, index + 1).join(" ").length <= domainsLengthMax);
 }

@@ -1,0 +1,42 @@
+/**
+ * The names at which the global services of a project find one another on their own board. Each caller has a DNS domain
+ * with those names, which comes first in its search list.
+ */
+import { z } from "zod";
+import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { hashName } from "../../../lib/hash-name.ts";
+import type { Annotated } from "./annotations.ts";
+
+/** Each name of each caller is a DNS record on every board. */
+const recordsMax = 16_384;
+
+const groupSchema = z.object({
+  /** The `app.kubernetes.io/name` of the calling pods. */
+  callers: z.array(z.string()),
+  /** In lower case. */
+  names: z.array(z.string()),
+});
+export type SiblingGroup = z.infer<typeof groupSchema>;
+
+/** On a Service: the pods of its namespace that find its address before any other, and by which names, as JSON. */
+export const siblingNames = defineJsonAnnotation(
+  "bramble.io/sibling-names",
+  z
+    .array(groupSchema)
+    .refine(
+      (groups) => groups.reduce((sum, { callers, names }) => sum + callers.length * names.length, 0) <= recordsMax,
+    ),
+);
+
+/** Caches the result for each set of annotations. Objects are immutable, and each pod reads those of many Services. */
+const known = new WeakMap<object, readonly SiblingGroup[]>();
+
+export function readSiblingGroups({ annotations }: Annotated): readonly SiblingGroup[] {
+  if (annotations?.[siblingNames.key] === undefined) return [];
+  return known.getOrInsertComputed(annotations, () => siblingNames.read({ metadata: { annotations } }).value ?? []);
+}
+
+/** It is short, because musl limits the search list's length. */
+export function formatSiblingDomain(namespace: string, caller: string, clusterDomain: string): string {
+  return `s-${hashName(caller).slice(-8)}.${namespace}.svc.${clusterDomain}`;
+}

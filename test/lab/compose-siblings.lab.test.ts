@@ -1,0 +1,121 @@
+/**
+ * Each of two boards runs its own copy of a project of global services: its names and its order of starts.
+ *
+ * @module-tag long
+ */
+
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { runTool } from "../../scripts/releasing/run-tool.ts";
+import { changeFiles } from "../support/git-server.ts";
+import { type Lab, upLab } from "./lab.ts";
+import { brambleProgram } from "./lab-board.ts";
+import { removeLab } from "./remove-lab.ts";
+
+const name = "test-siblings";
+const boards = ["b1", "b2"];
+const soon = { timeout: 90_000, interval: 1_000 };
+let scratch = "";
+let lab: Lab;
+
+/** The database answers with its board and version, and only some seconds after its start. */
+const composeFile = (version: number) => `
+x-common: &common
+  image: bramble/hello:1
+  deploy: {mode: global}
+  restart: always
+  stop_grace_period: 1s
+  environment: {BOARD: "{{.Node.Hostname}}", VERSION: "${version}"}
+services:
+  db:
+    <<: *common
+    container_name: store
+    networks: {default: {aliases: [sql]}}
+    ports: ["8091:8080", "8092:8080"]
+    command: [sh, -c, 'rm -f /www/who; sleep 4; echo $$BOARD-$$VERSION >/www/who; exec httpd -f -p 0.0.0.0:8080 -h /www']
+    healthcheck: {test: [CMD, wget, -qO-, "http://127.0.0.1:8080/who"], interval: 1s, retries: 60}
+  till:
+    <<: *common
+    links: ["db:ledger"]
+    extra_hosts: ["board:host-gateway"]
+    command: [sh, -c, 'echo "start $$VERSION: $$(busybox timeout 3 wget -qO- http://db:8080/who)"; exec sleep 9999']
+  screen:
+    <<: *common
+    network_mode: host
+    environment: {BOARD: "{{.Node.Hostname}}"}
+    command: [sh, -c, 'echo $$BOARD-screen >/www/who; exec httpd -f -p 0.0.0.0:8093 -h /www']
+  report:
+    <<: *common
+    environment: {}
+    deploy: {placement: {constraints: [node.hostname == b1]}}
+    command: [sleep, "9999"]
+`;
+
+const bramble = (line: string) => runTool([brambleProgram, ...line.split(" "), "--kubeconfig", lab.kubeconfig]);
+
+async function apply(version: number): Promise<void> {
+  changeFiles(scratch, { "shop/compose.yaml": composeFile(version) });
+  await bramble(`apply -f ${join(scratch, "shop")}`);
+}
+
+/** Asks the board's engine, which also answers without a link. Empty if the container does not run. */
+async function findContainer(board: string, service: string): Promise<string> {
+  const filter = `label=bramble.io/container=${service}`;
+  return (await lab.docker(board, "ps", "-q", "--filter", filter)).trim();
+}
+
+async function inside(board: string, service: string, line: string): Promise<string> {
+  return lab.docker(board, "exec", await findContainer(board, service), "sh", "-c", `(${line}) 2>/dev/null; true`);
+}
+
+/** Calls each place several times, and returns the different answers. */
+async function call(board: string, service: string, ...places: string[]): Promise<string[]> {
+  const once = "busybox timeout 2 wget -qO- http://$place/who || echo failed $place";
+  const line = `for place in ${places.join(" ")}; do for n in $(busybox seq 12); do ${once}; done; done`;
+  return [...new Set((await inside(board, service, line).catch(String)).trim().split("\n"))].sort();
+}
+
+async function lookUp(board: string, service: string, question: string): Promise<string[]> {
+  const output = await inside(board, service, `nslookup -type=a ${question}`);
+  return [...new Set(output.match(/(?<=^Address: )[\d.]+$/gm))];
+}
+
+beforeAll(async () => {
+  scratch = mkdtempSync(join(tmpdir(), "bramble-siblings-"));
+  await removeLab(name);
+  lab = await upLab({ name, boards: 2, voters: 1, bramble: true, say: () => {} });
+  await apply(1);
+}, 600_000);
+afterAll(async () => {
+  await removeLab(name);
+  rmSync(scratch, { recursive: true, force: true });
+});
+
+it("keeps the calls of global services on their board, by every name", async () => {
+  for (const board of boards) await expect.poll(() => call(board, "till", "db:8080"), soon).toEqual([`${board}-1`]);
+  const names = ["db", "store", "sql", "ledger", "db.shop_default", "db.shop"].map((host) => `${host}:8080`);
+  for (const board of boards) {
+    expect(await call(board, "till", ...names, "board:8091", "board:8092")).toEqual([`${board}-1`]);
+    expect(await call(board, "db", "db:8080")).toEqual([`${board}-1`]);
+    expect(await call(board, "screen", "db:8080", "127.0.0.1:8091")).toEqual([`${board}-1`]);
+    expect(await call(board, "till", "screen:8093")).toEqual([`${board}-screen`]);
+    expect(await lookUp(board, "till", "db 127.0.0.11")).toEqual([expect.stringMatching(/^10\.43\./)]);
+  }
+});
+
+it("lists all boards for a replicated caller, and under tasks.NAME", async () => {
+  await expect.poll(() => lookUp("b1", "report", "db 127.0.0.11"), soon).toHaveLength(2);
+  expect(await lookUp("b2", "till", "tasks.db 127.0.0.11")).toHaveLength(2);
+  expect(await call("b2", "till", "tasks.db:8080")).not.toContain("failed tasks.db:8080");
+});
+
+it("finds the board's own database after a boot without a link", async () => {
+  await lab.on("b2")(["sync"]);
+  await lab.partition(["b1"], ["b2"]);
+  await lab.kill("b2");
+  await lab.start("b2");
+  await expect.poll(() => call("b2", "till", "db:8080", "sql:8080"), soon).toEqual(["b2-1"]);
+  await lab.heal();
+});
