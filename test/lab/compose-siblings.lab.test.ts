@@ -36,8 +36,14 @@ services:
     ports: ["8091:8080", "8092:8080"]
     command: [sh, -c, 'rm -f /www/who; sleep 4; echo $$BOARD-$$VERSION >/www/who; exec httpd -f -p 0.0.0.0:8080 -h /www']
     healthcheck: {test: [CMD, wget, -qO-, "http://127.0.0.1:8080/who"], interval: 1s, retries: 60}
+  migrate:
+    <<: *common
+    restart: "no"
+    depends_on: {db: {condition: service_healthy}}
+    command: [sh, -c, 'sleep 3; wget -qO- http://db:8080/who']
   till:
     <<: *common
+    depends_on: {db: {condition: service_healthy}, migrate: {condition: service_completed_successfully}}
     links: ["db:ledger"]
     extra_hosts: ["board:host-gateway"]
     command: [sh, -c, 'echo "start $$VERSION: $$(busybox timeout 3 wget -qO- http://db:8080/who)"; exec sleep 9999']
@@ -82,6 +88,15 @@ async function lookUp(board: string, service: string, question: string): Promise
   return [...new Set(output.match(/(?<=^Address: )[\d.]+$/gm))];
 }
 
+/** Waits until each till has logged that its board's database answered at its start. */
+async function expectStarts(version: number): Promise<void> {
+  for (const board of boards) {
+    const readLastLine = async () =>
+      (await lab.docker(board, "logs", "--tail=1", await findContainer(board, "till")).catch(String)).trim();
+    await expect.poll(readLastLine, soon).toBe(`start ${version}: ${board}-${version}`);
+  }
+}
+
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "bramble-siblings-"));
   await removeLab(name);
@@ -111,11 +126,31 @@ it("lists all boards for a replicated caller, and under tasks.NAME", async () =>
   expect(await call("b2", "till", "tasks.db:8080")).not.toContain("failed tasks.db:8080");
 });
 
-it("finds the board's own database after a boot without a link", async () => {
+it("starts each till after its own board's database and migration, also in an update", async () => {
+  await expectStarts(1);
+  await apply(2);
+  await expectStarts(2);
+  for (const board of boards) {
+    const readTime = async (service: string, field: string) => {
+      const ids = await lab.docker(board, "ps", "-alq", "--filter", `label=bramble.io/container=${service}`);
+      return Date.parse((await lab.docker(board, "inspect", "-f", `{{.State.${field}}}`, ids.trim())).trim());
+    };
+    expect(await readTime("till", "StartedAt")).toBeGreaterThan(await readTime("migrate", "FinishedAt"));
+    expect(await readTime("migrate", "StartedAt")).toBeGreaterThan(await readTime("db", "StartedAt"));
+  }
+});
+
+it("keeps the order, and finds the board's own database, after a boot without a link", async () => {
   await lab.on("b2")(["sync"]);
   await lab.partition(["b1"], ["b2"]);
   await lab.kill("b2");
   await lab.start("b2");
-  await expect.poll(() => call("b2", "till", "db:8080", "sql:8080"), soon).toEqual(["b2-1"]);
+  await expect.poll(() => call("b2", "till", "db:8080", "sql:8080"), soon).toEqual(["b2-2"]);
+  await expectStarts(2);
   await lab.heal();
+});
+
+it("fails the call if the board's database is down", async () => {
+  await lab.docker("b1", "pause", await findContainer("b1", "db"));
+  expect(await inside("b1", "till", "busybox timeout 2 wget -qO- http://db:8080/who || echo failed")).toBe("failed\n");
 });

@@ -15,6 +15,21 @@ const firstReportMs = 2_000;
 /** How long a container without a probe must run before that means anything. */
 const firstRunMs = 5_000;
 
+/** The waiting reasons of a container that indicate a lasting failure. */
+export const failureReasons: ReadonlySet<string> = new Set([
+  "CrashLoopBackOff",
+  "ImagePullBackOff",
+  "ErrImagePull",
+  "ErrImageNeverPull",
+  "InvalidImageName",
+  "CreateContainerConfigError",
+  "CreateContainerError",
+  "RunContainerError",
+]);
+
+/** The reason of a container that waits for another one. That is no failure of its own. */
+export const dependencyWaitReason = "WaitingForDependency";
+
 /** Whether a container of the pod keeps crashing, or could never start. */
 export function isFailing(pod: Pod, nowMs: number): boolean {
   return listCrashes(pod, nowMs).length > 0 || containerStatusesOf(pod).some(cannotStart);
@@ -93,7 +108,7 @@ const listRestarting = memoize((pod: Pod): readonly ContainerStatus[] => {
 
 /** A container that has run before may only wait for something that starts with its board, such as a device. */
 function cannotStart({ state: { waiting }, lastState, restartCount }: ContainerStatus): boolean {
-  const isPrepared = waiting?.reason === "ContainerCreating" || waiting?.reason === "PodInitializing";
+  const isPrepared = ["ContainerCreating", "PodInitializing", dependencyWaitReason].includes(waiting?.reason ?? "");
   return waiting !== undefined && !isPrepared && restartCount === 0 && lastState.terminated === undefined;
 }
 

@@ -33,6 +33,7 @@ import { reportSuccessorWait, successorRecheckMs } from "../successors.ts";
 import type { DaemonSetGate } from "../update-gates.ts";
 import { type Pasts, withWorkedWith } from "./board-pasts.ts";
 import type { BoardView } from "./board-view.ts";
+import { findLastingWaits, findPassingWait } from "./ordered-turns.ts";
 import { planCheckedTurns } from "./pass-turns.ts";
 import { type DaemonSetPlan, type DaemonSetSnapshot, planDaemonSet } from "./plan.ts";
 import { podForBoard } from "./pod-for-board.ts";
@@ -49,7 +50,7 @@ const debounceMsForFleetSize = (boardCount: number) => Math.max(20, boardCount /
 /** `createBound` is the scheduler's way to create a pod and bind it in one write. */
 export function daemonSetController(
   context: ControllerContext,
-  { gates, podCreator }: ControllerHooks = {},
+  { gates, podCreator, updateOrder }: ControllerHooks = {},
   createBound?: StorePod,
 ): Controller {
   const { informers, clock } = context;
@@ -85,6 +86,7 @@ export function daemonSetController(
     const boards = nodes.cache.list();
     const waitMs = (board: string) => backoff.waitMs(`${uid} ${board}`, clock.monotonicMs());
     const last = lastPasts.get(key);
+    const findWait = updateOrder?.waitsOf(set) ?? (() => undefined);
     const snapshot: DaemonSetSnapshot = {
       set,
       nodes: boards,
@@ -93,6 +95,7 @@ export function daemonSetController(
       nowMs: epochMs(clock.now()),
       awayMs: away.awayMs(clock.monotonicMs()),
       gate,
+      findWait,
       templateOf: (version) => revisions.find(set, version)?.template,
       pasts: last?.uid === uid ? last.pasts : undefined,
     };
@@ -101,11 +104,17 @@ export function daemonSetController(
       {
         plan: (refusals) => planDaemonSet({ ...snapshot, refusals }),
         // The gate has let the boards fetch the images already, all at once.
-        check: async (replacements) => gates?.successors.findRefusals(set, replacements.map(complete), signal),
+        check: async (replacements) =>
+          new Map([
+            ...findLastingWaits(replacements, findWait),
+            ...((await gates?.successors.findRefusals(set, replacements.map(complete), signal)) ?? []),
+          ]),
       },
       new Set(set.status.boards?.refused?.map(({ name }) => name)),
     );
-    const wait = reportSuccessorWait(set, refusals, lasting, refusals.size < checked.status.desiredNumberScheduled);
+    const wait =
+      reportSuccessorWait(set, refusals, lasting, refusals.size < checked.status.desiredNumberScheduled) ??
+      checked.boards.flatMap((board) => (board.away ? [] : (findPassingWait(board, findWait) ?? [])))[0];
     const counted = withSuccessorWait(checked.status, wait, formatTime(snapshot.nowMs));
     const plan: DaemonSetPlan = {
       ...checked,
@@ -190,6 +199,7 @@ export function daemonSetController(
     gatherMs,
     watches: [
       ...(gates?.watches(daemonSetResource.kind, sets) ?? []),
+      ...(updateOrder?.watches ?? []),
       watch(
         nodes,
         (change) =>

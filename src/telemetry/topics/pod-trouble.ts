@@ -1,22 +1,11 @@
 import type { Pod } from "../../api/kinds/pod.ts";
-
-/** The waiting reasons of a container that indicate a lasting failure. */
-const failures: ReadonlySet<string> = new Set([
-  "CrashLoopBackOff",
-  "ImagePullBackOff",
-  "ErrImagePull",
-  "ErrImageNeverPull",
-  "InvalidImageName",
-  "CreateContainerConfigError",
-  "CreateContainerError",
-  "RunContainerError",
-]);
+import { failureReasons } from "../../api/rules/pod-health.ts";
 
 /** Returns the waiting reason of the pod's first failing container, or undefined if none is failing. */
 export function findFailureReason({ status }: Pod): string | undefined {
   for (const { state } of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]) {
     const reason = state.waiting?.reason;
-    if (reason !== undefined && failures.has(reason)) return reason;
+    if (reason !== undefined && failureReasons.has(reason)) return reason;
   }
   return undefined;
 }

@@ -38,6 +38,26 @@ const project = `services:
     deploy: {mode: global, placement: {constraints: [node.hostname != b1]}}
     restart: always
     stop_grace_period: 1s
+  scale:
+    image: bramble/hello:1
+    hostname: "{{.Node.Hostname}}"
+    command: [sh, -c, 'sleep 2; hostname >/www/board; exec httpd -f -p 0.0.0.0:8080 -h /www']
+    healthcheck: {test: [CMD, cat, /www/board], interval: 1s, retries: 60}
+    deploy: {mode: global, placement: {constraints: [node.hostname != b1]}}
+    restart: always
+    stop_grace_period: 1s
+  label:
+    image: bramble/hello:1
+    hostname: "{{.Node.Hostname}}"
+    command:
+      - sh
+      - -c
+      - |
+        ask() { busybox timeout 5 wget -qO- http://scale:8080/board; }
+        until ask >/dev/null; do sleep 1; done
+        echo "$$(hostname) asks" $$(for n in 1 2 3 4 5 6; do ask; done)
+    depends_on: {scale: {condition: service_healthy}}
+    deploy: {mode: global, placement: {constraints: [node.hostname != b1]}}
 `;
 
 export async function composeStory(lab: Lab): Promise<void> {
@@ -58,6 +78,10 @@ export async function composeStory(lab: Lab): Promise<void> {
     for (const board of ["b2", "b3"]) expect(logs).toContain(`kiosk-${board} at ${board} has /host/run/dbus screen`);
   });
   await eventually(async () => expect(await user.bramble("compose logs till")).toContain("till | Ulm: open until six"));
+  await eventually(async () => {
+    const logs = await user.bramble("compose logs label");
+    for (const board of ["b2", "b3"]) expect(logs).toContain(`${board} asks${` ${board}`.repeat(6)}`);
+  });
   await user.bramble("compose down");
   expect(await user.kubectl("get pods -o name")).toBe("");
   await user.leave();

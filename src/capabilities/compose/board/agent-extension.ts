@@ -24,9 +24,10 @@ import { UnkeptVolumes } from "./unkept-volumes.ts";
 const hasAnnotation = ({ metadata }: Pod, annotation: string): boolean =>
   metadata.annotations?.[annotation] !== undefined;
 
-export function composeExtension({ context }: ExtensionHost): AgentExtension {
+export function composeExtension(host: ExtensionHost): AgentExtension {
+  const { context } = host;
   const { runtime, events } = context;
-  const lifecycle = createLifecycleHooks(context);
+  const lifecycle = createLifecycleHooks(host);
   /** The VOLUMEs without claims, keyed by pod uid. */
   const unkept = new Map<string, UnkeptVolumes>();
   return {

@@ -1,6 +1,6 @@
 /** How the containers of a Compose service start, restart and stop, where Kubernetes has no field for it. */
 import { z } from "zod";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { type AnnotatedObject, defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 
 export const dependencyStates = ["started", "healthy", "completed"] as const;
@@ -35,7 +35,10 @@ const containerSchema = z.object({
   retries: z.int().min(0).optional(),
   /** Whether the pod stays Ready after the container has ended with status 0. */
   mayComplete: z.boolean().optional(),
-  /** The states that other containers of the pod must have before each start, by their names. */
+  /**
+   * The states that other containers must have before a start, by their names. `APP/CONTAINER` is one of another pod on the
+   * same board.
+   */
   startsAfter: z.record(z.string(), z.enum(dependencyStates)).optional(),
   /** The names in `startsAfter` that the container no longer waits for once they have failed. */
   optional: z.array(z.string()).optional(),
@@ -68,6 +71,31 @@ export const lifecycleAnnotation = defineJsonAnnotation("bramble.io/lifecycle", 
 
 export function findContainerLifecycle(lifecycle: Lifecycle | undefined, name: string): ContainerLifecycle {
   return ownValue(lifecycle?.containers, name) ?? {};
+}
+
+/** A container of another pod on the same board, for which a container waits. */
+export interface AwaitedSibling {
+  /** The other pod's `app.kubernetes.io/name`. */
+  readonly app: string;
+  readonly container: string;
+  readonly state: DependencyState;
+  readonly isOptional: boolean;
+}
+
+export function listAwaitedSiblings({ startsAfter = {}, optional = [] }: ContainerLifecycle): AwaitedSibling[] {
+  return Object.entries(startsAfter).flatMap(([name, state]) => {
+    const [app = "", container] = name.split("/");
+    return container === undefined ? [] : { app, container, state, isOptional: optional.includes(name) };
+  });
+}
+
+/** Lists what any container of a pod, or of a workload's pods, waits for on its own board. */
+export function readAwaitedSiblings(object: AnnotatedObject): AwaitedSibling[] {
+  return Object.values(lifecycleAnnotation.read(object).value?.containers ?? {}).flatMap(listAwaitedSiblings);
+}
+
+export function describeState(name: string, state: string): string {
+  return `${name} ${state === "healthy" ? "is" : "has"} ${state}`;
 }
 
 /** On a Compose service's workload: the services whose restart also restarts this one. */

@@ -11,6 +11,8 @@ import { lifecycleController, withLifecycle } from "./lifecycle.ts";
 import { withClaimsInsteadOfFolders } from "./per-board-claims/plan.ts";
 import { perBoardClaimsController } from "./per-board-claims/reconcile.ts";
 import { startsAfterPlugin } from "./starts-after.ts";
+import { composeUpdateOrder } from "./update-order.ts";
+
 export function composeLeader(context: ControllerContext): ControllerExtension & SchedulerExtension {
   const services = new ComposeServices(context);
   const startsAfter = startsAfterPlugin(context);
@@ -25,6 +27,7 @@ export function composeLeader(context: ControllerContext): ControllerExtension &
       lifecycleController(context, services),
     ],
     hooks: {
+      updateOrder: composeUpdateOrder(context),
       podCreator: {
         createPod: (pod, create, signal) => services.createPod(complete(pod), create, signal),
       },

@@ -8,6 +8,6 @@ export const containerWaitsFeature: Feature = {
   onOlderBoards: "they start at once there, also before a VPN is up",
   isUsedBy: (object) =>
     Object.values(lifecycleAnnotation.read(object).value?.containers ?? {}).some(({ startsAfter = {} }) =>
-      Object.values(startsAfter).some((state) => state !== "started"),
+      Object.entries(startsAfter).some(([name, state]) => !name.includes("/") && state !== "started"),
     ),
 };

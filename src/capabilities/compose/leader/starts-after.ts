@@ -11,7 +11,13 @@ import { isPending } from "../../../scheduler/scheduler.ts";
 import type { SchedulerPlugin } from "../../../scheduler/scheduler-plugin.ts";
 import { isFailing } from "../../../telemetry/topics/pod-trouble.ts";
 import { annotationItems, appNameLabel, startsAfterAnnotation } from "../contract/annotations.ts";
-import { dependencyStates, healthyCondition, lifecycleAnnotation } from "../contract/lifecycle.ts";
+import {
+  dependencyStates,
+  describeState,
+  healthyCondition,
+  lifecycleAnnotation,
+  readAwaitedSiblings,
+} from "../contract/lifecycle.ts";
 
 export function startsAfterPlugin({ informers }: ControllerContext): SchedulerPlugin {
   const pods = informers.for(podResource);
@@ -37,10 +43,13 @@ interface Dependency {
   readonly key: string;
 }
 
-function parseDependencies({ metadata }: Pod): readonly Dependency[] {
-  return annotationItems(metadata, startsAfterAnnotation).map((item) => {
+/** Leaves out the services for which the pod's board waits itself. */
+function parseDependencies(pod: Pod): readonly Dependency[] {
+  const { metadata } = pod;
+  return annotationItems(metadata, startsAfterAnnotation).flatMap((item) => {
     const [name = "", state = "started"] = item.split("=");
     const [app, container] = name.split("/");
+    if (readAwaitedSiblings(pod).some((sibling) => sibling.app === app)) return [];
     return { name, state, container, key: `${metadata.namespace}/${app}` };
   });
 }
@@ -68,7 +77,7 @@ export function describeUnmetDependency(pod: Pod, podsOfApp: (key: string) => re
     if ((state === "completed" ? latest : pods).some((other) => hasState(other, dependency))) continue;
     const failed = latest.find((other) => hasFailed(other, dependency));
     if (failed !== undefined && lifecycleAnnotation.read(pod).value?.optional?.includes(name)) continue;
-    const waiting = `waiting until ${toOneLine(name, 127)} ${state === "healthy" ? "is" : "has"} ${state} (${startsAfterAnnotation}).`;
+    const waiting = `waiting until ${describeState(toOneLine(name, 127), state)} (${startsAfterAnnotation}).`;
     if (failed === undefined) return waiting;
     return `${waiting} Its pod ${failed.metadata.name} has failed: read its log, remove the cause, and apply the file again.`;
   }
@@ -80,14 +89,16 @@ function listLatestPods(pods: readonly Pod[]): readonly Pod[] {
   return pods.filter((one) => pods.every((other) => creationTime(other) <= creationTime(one)));
 }
 
-function hasState(pod: Pod, { state, container }: Dependency): boolean {
+type AwaitedState = Pick<Dependency, "state" | "container">;
+
+export function hasState(pod: Pod, { state, container }: AwaitedState): boolean {
   if (state === "healthy") return isConditionTrue(pod.status.conditions, "Ready");
   if (state === "started") return pod.status.phase !== "Pending";
   if (container === undefined) return pod.status.phase === "Succeeded";
   return listExitCodes(pod, container).includes(0);
 }
 
-function hasFailed(pod: Pod, { state, container }: Dependency): boolean {
+export function hasFailed(pod: Pod, { state, container }: AwaitedState): boolean {
   if (isFailing(pod) || listExitCodes(pod, container).some((code) => code !== 0)) return true;
   return state === "healthy" && findCondition(pod.status.conditions, healthyCondition)?.status === "False";
 }

@@ -1,19 +1,22 @@
 /** The agent's hooks for pods with the lifecycle annotation. Most of their code is loaded for the first such pod. */
 
-import type { AgentContext } from "../../../../agent/agent-context.ts";
-import type { AgentExtension } from "../../../../agent/extension.ts";
+import type { AgentExtension, ExtensionHost } from "../../../../agent/extension.ts";
 import type { AddedCondition } from "../../../../agent/pod/pod-hooks.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { findContainerLifecycle, healthyCondition, lifecycleAnnotation } from "../../contract/lifecycle.ts";
+import type { BoardSiblings } from "./board-siblings.ts";
 import type { PodLifecycle } from "./pod-lifecycle.ts";
 
-export function createLifecycleHooks(context: AgentContext) {
+export function createLifecycleHooks(host: ExtensionHost) {
   const byUid = new Map<string, PodLifecycle>();
+  let siblings: BoardSiblings | undefined;
 
   async function openLifecycle({ metadata: { uid = "" } }: Pod): Promise<PodLifecycle> {
     const { PodLifecycle } = await import("./pod-lifecycle.ts");
-    const lifecycle = byUid.get(uid) ?? new PodLifecycle(uid, context);
+    const { BoardSiblings } = await import("./board-siblings.ts");
+    siblings ??= new BoardSiblings(host);
+    const lifecycle = byUid.get(uid) ?? new PodLifecycle(uid, host.context, siblings);
     byUid.set(uid, lifecycle);
     return lifecycle;
   }
@@ -28,6 +31,10 @@ export function createLifecycleHooks(context: AgentContext) {
     judge: (pod, observed, probes) => findLifecycle(pod)?.then((own) => own.decideVerdicts(pod, observed, probes)),
     beforeStop: (pod, { name, id }) =>
       isTerminating(pod) ? undefined : findLifecycle(pod)?.then((own) => own.recordStop(pod, name, id)),
+    podSeen: (pod, status) => status && siblings?.podSeen(pod, status),
+    sliceChanged: () => siblings?.wakeWaiting(),
+    engineReady: () => siblings?.forgetProgress(),
+    stop: async () => siblings?.stop(),
     listLastToStop: (pod) =>
       Object.values(lifecycleAnnotation.read(pod).value?.containers ?? {}).flatMap((each) => each.networkOwner ?? []),
     listHookCommands(pod, { name, securityContext }, hook) {
@@ -44,5 +51,9 @@ export function createLifecycleHooks(context: AgentContext) {
     isLasting: false,
     of: ({ metadata }) => byUid.get(metadata.uid ?? "")?.condition,
   };
-  return { hooks, condition, forget: (uid: string) => byUid.delete(uid) };
+  function forget(uid: string): void {
+    byUid.delete(uid);
+    siblings?.forget(uid);
+  }
+  return { hooks, condition, forget };
 }

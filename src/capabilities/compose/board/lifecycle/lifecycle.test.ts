@@ -68,7 +68,7 @@ async function exit(name: string, exitCode: number): Promise<void> {
 /** Lets more time pass than any back-off takes. */
 const waitTenMinutes = () => passTime(bench.clock, 600_000, 30_000);
 
-async function restartBoard(how: "reboot" | "power cut"): Promise<void> {
+async function restartBoard(how: "reboot" | "power cut", hasLink = true): Promise<void> {
   const { board, engine } = bench;
   if (how === "reboot") await board.shutDownPods();
   await board.stopAgent();
@@ -76,7 +76,7 @@ async function restartBoard(how: "reboot" | "power cut"): Promise<void> {
   engine.comeBack();
   board.facts = { ...board.facts, bootId: `${board.facts.bootId}+` };
   await board.startAgent();
-  board.voter.connect();
+  if (hasLink) board.voter.connect();
   await bench.advanceUntil("the pod has a sandbox", () => bench.running().length > 0);
 }
 
@@ -273,4 +273,122 @@ it("does not let a hook change the user of a container with runAsNonRoot", async
     /cannot change the user/.test(findStatus("a")?.state.waiting?.message ?? ""),
   );
   expect(history).not.toContain("id");
+});
+
+describe("depends_on among global services", () => {
+  const db = "db: {image: checked, restart: always, healthcheck: {interval: 5s, retries: 100}, deploy: {mode: global}}";
+  const migrate = "migrate: {image: plain, deploy: {mode: global}}";
+  const till = (dependency: string) =>
+    `till: {image: plain, restart: always, deploy: {mode: global}, depends_on: {${dependency}}}`;
+  const afterDb = `${db}, ${till("db: {condition: service_healthy}")}`;
+  const afterMigration = (more = "") =>
+    `${migrate}, ${till(`migrate: {condition: service_completed_successfully, ${more}}`)}`;
+
+  /** Gives the board a pod of the service `app`. */
+  function bind(services: string, app: string, name = app, more = {}): void {
+    const { metadata, spec } = converted(`services: {${services}}`).find("DaemonSet", app);
+    const { labels, annotations } = spec.template.metadata;
+    const ownerReferences = [{ apiVersion: "apps/v1", kind: "DaemonSet", name: app, uid: app, controller: true }];
+    const own = { labels, annotations: { ...annotations, ...metadata.annotations }, ownerReferences, ...more };
+    bench.board.voter.put(podObject(name, spec.template.spec, own));
+  }
+
+  async function expectWait(message: string): Promise<void> {
+    await passTime(bench.clock, 60_000, 5_000);
+    expect(findRunning("till")).toBeUndefined();
+    expect(bench.statusOf("till")?.containerStatuses?.[0]?.state.waiting?.message).toBe(message);
+  }
+
+  async function startBoth(): Promise<void> {
+    isHealthy = true;
+    for (const app of ["db", "till"]) bind(afterDb, app);
+    await untilRuns("till");
+  }
+
+  it("waits for the board's own database to come, and to be healthy", async () => {
+    bind(afterDb, "till");
+    await expectWait("waiting until db is healthy, but this board has no pod of it");
+    bind(afterDb, "db");
+    await expectWait("waiting until db is healthy");
+    isHealthy = true;
+    await untilRuns("till");
+  });
+
+  it("does not start against a healthy database that is ending", async () => {
+    isHealthy = true;
+    const slow = afterDb.replace("db: {", "db: {stop_grace_period: 1h, ");
+    bind(slow, "db");
+    await bench.advanceUntil("db is Ready", () => bench.conditionsOf("db")["Ready"] === "True");
+    bind(slow, "db", "db", { deletionTimestamp: "2030-01-01T00:00:00Z" });
+    bind(slow, "till");
+    await passTime(bench.clock, 60_000, 5_000);
+    expect(bench.engine.containers.map(({ labels }) => labels[label.container])).not.toContain("till");
+    bind(slow, "db", "db-next");
+    await untilRuns("till");
+  });
+
+  it.each(["reboot", "power cut"] as const)("waits again after a %s without a link", async (how) => {
+    await startBoth();
+    isHealthy = false;
+    await restartBoard(how, false);
+    await untilRuns("db");
+    await passTime(bench.clock, 60_000, 5_000);
+    expect(findRunning("till")).toBeUndefined();
+    isHealthy = true;
+    await untilRuns("till");
+  });
+
+  it("starts a crashed container again while its database is down", async () => {
+    await startBoth();
+    isHealthy = false;
+    await exit("db", 1);
+    await exit("till", 1);
+    await bench.advanceUntil("it runs again", () => bench.statusOf("till")?.containerStatuses?.[0]?.restartCount === 1);
+  });
+
+  it("waits for a database that waits itself, if it only has to start", async () => {
+    const chain = `${migrate}, ${till("db: {condition: service_started}")}, db: {image: plain, deploy: {mode: global}, depends_on: {migrate: {condition: service_completed_successfully}}}`;
+    for (const app of ["migrate", "db", "till"]) bind(chain, app);
+    await expectWait("waiting until db has started");
+    await exit("migrate", 0);
+    await untilRuns("till");
+  });
+
+  it("waits for the board's migration, which a boot does not repeat", async () => {
+    for (const app of ["migrate", "till"]) bind(afterMigration(), app);
+    await expectWait("waiting until migrate has completed");
+    await exit("migrate", 0);
+    await untilRuns("till");
+    await restartBoard("power cut", false);
+    await untilRuns("till");
+    expect(findRunning("migrate")).toBeUndefined();
+  });
+
+  it("says that a migration has failed, and goes on if it is optional", async () => {
+    for (const app of ["migrate", "till"]) bind(afterMigration(), app);
+    await exit("migrate", 1);
+    await expectWait("waiting until migrate has completed, but it has failed on this board: read its log");
+    bind(afterMigration("required: false"), "till");
+    await untilRuns("till");
+  });
+
+  it("does not wait for ever for an optional service that the board lacks", async () => {
+    bind(afterMigration("required: false"), "till");
+    await passTime(bench.clock, 5_000, 1_000);
+    expect(findRunning("till")).toBeUndefined();
+    await passTime(bench.clock, 15_000, 1_000);
+    await untilRuns("till");
+  });
+
+  it("brings the old version back after a boot, although the next migration has failed", async () => {
+    for (const app of ["migrate", "till"]) bind(afterMigration(), app);
+    await exit("migrate", 0);
+    await untilRuns("till");
+    bind(afterMigration(), "migrate", "migrate", { deletionTimestamp: "2030-01-01T00:00:00Z" });
+    bind(afterMigration(), "migrate", "migrate-next");
+    await exit("migrate", 1);
+    await passTime(bench.clock, 5_000, 1_000);
+    await restartBoard("power cut", false);
+    await untilRuns("till");
+  });
 });

@@ -4,7 +4,13 @@ import { z } from "zod";
 import { findLatestContainer, type ObservedPod } from "../../../../agent/pod/observed-pod.ts";
 import type { ContainerVerdict, ContainerVerdicts, ProbeResults } from "../../../../agent/pod/plan.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
-import { type DependencyState, findContainerLifecycle, type Lifecycle } from "../../contract/lifecycle.ts";
+import { dependencyWaitReason } from "../../../../api/rules/pod-health.ts";
+import {
+  type DependencyState,
+  describeState,
+  findContainerLifecycle,
+  type Lifecycle,
+} from "../../contract/lifecycle.ts";
 
 /** The record of how a container has ended. */
 export const containerEndSchema = z.object({
@@ -18,7 +24,7 @@ export const containerEndSchema = z.object({
 
 export type ContainerEnd = z.infer<typeof containerEndSchema>;
 
-interface LifecycleView {
+export interface LifecycleView {
   readonly pod: Pod;
   readonly lifecycle: Lifecycle;
   readonly observed: ObservedPod;
@@ -66,8 +72,10 @@ function planStopped(view: LifecycleView, name: string): ContainerVerdict | unde
 }
 
 function waitFor(name: string, state: DependencyState): ContainerVerdict {
-  const message = `waiting until ${name} ${state === "healthy" ? "is" : "has"} ${state}`;
-  return { type: "wait", problem: { reason: "WaitingForDependency", message } };
+  return {
+    type: "wait",
+    problem: { reason: dependencyWaitReason, message: `waiting until ${describeState(name, state)}` },
+  };
 }
 
 function isDependencyMet(view: LifecycleView, name: string, state: DependencyState, isOptional: boolean): boolean {
@@ -80,7 +88,7 @@ function isDependencyMet(view: LifecycleView, name: string, state: DependencySta
 }
 
 /** Returns the exit code of a container that its restart policy does not start again; undefined for any other. */
-function findFinalExitCode(view: LifecycleView, name: string): number | undefined {
+export function findFinalExitCode(view: LifecycleView, name: string): number | undefined {
   const { restart, retries = Number.POSITIVE_INFINITY } = findContainerLifecycle(view.lifecycle, name);
   const end = findLatestEnd(view, name);
   if (restart === undefined || end?.cause !== "exited") return undefined;

@@ -3,11 +3,13 @@
 import type { AgentContext } from "../../../../agent/agent-context.ts";
 import { findLatestContainer, type ObservedPod } from "../../../../agent/pod/observed-pod.ts";
 import type { ContainerVerdicts, ProbeResults } from "../../../../agent/pod/plan.ts";
+import { mergeVerdicts } from "../../../../agent/pod/pod-hooks.ts";
 import type { ImageHealthCheck } from "../../../../agent/ports/runtime.ts";
 import type { HealthCheck } from "../../../../agent/probes/pod-probes.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import type { PodCondition } from "../../../../api/kinds/pod-status.ts";
 import { findContainerLifecycle, healthyCondition, lifecycleAnnotation } from "../../contract/lifecycle.ts";
+import type { BoardSiblings } from "./board-siblings.ts";
 import { ContainerEnds } from "./container-ends.ts";
 import { combineHealthCheck } from "./health-check.ts";
 import { planLifecycle } from "./plan.ts";
@@ -23,6 +25,7 @@ const sigtermExitCode = 143;
 export class PodLifecycle {
   readonly #context: AgentContext;
   readonly #ends: ContainerEnds;
+  readonly #siblings: BoardSiblings;
   /** The checks by image id, so that the engine is asked only once for each image. */
   readonly #imageChecks = new Map<string, ImageHealthCheck | undefined>();
   /** By container name: the result of `findSecretCheck` for the container with that id. */
@@ -30,8 +33,9 @@ export class PodLifecycle {
   /** The names of the containers whose health checks have used up their retries. */
   #unhealthy: readonly string[] = [];
 
-  constructor(uid: string, context: AgentContext) {
+  constructor(uid: string, context: AgentContext, siblings: BoardSiblings) {
     this.#context = context;
+    this.#siblings = siblings;
     this.#ends = new ContainerEnds(uid, context);
   }
 
@@ -81,7 +85,8 @@ export class PodLifecycle {
       return new Map(pod.spec.containers.map(({ name }) => [name, { type: "wait", problem: unreadable }]));
     for (const { name } of pod.spec.containers)
       if (needsEndRecord(pod, name)) await this.#ends.recordExit(name, observed);
-    return planLifecycle({ pod, lifecycle, observed, probes, ends: this.#ends.byName });
+    const view = { pod, lifecycle, observed, probes, ends: this.#ends.byName };
+    return mergeVerdicts([planLifecycle(view), this.#siblings.judge(view)]);
   }
 
   async recordStop(pod: Pod, name: string, id: string): Promise<void> {

@@ -7,6 +7,7 @@ import { formatAge } from "../../../../api/printing.ts";
 import { parsePlainList } from "../../../../api/requests/plain-objects.ts";
 import { findPinOfPod, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
 import { sourceAnnotation } from "../../../../api/rules/manifests/plan-prune.ts";
+import { dependencyWaitReason } from "../../../../api/rules/pod-health.ts";
 import { readWorkloadState } from "../../../../api/rules/workload-state.ts";
 import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
 import { readOverview } from "../../../../cli/objects/get-applications.ts";
@@ -185,7 +186,10 @@ function describeState(pod: Pod, container: string, nowMs: number) {
       State: "running",
       Status: `Up ${formatAge(state.running.startedAt, nowMs)}${ready ? "" : " (not ready)"}`,
     };
-  return { State: restartCount > 0 ? "restarting" : "created", Status: state?.waiting?.reason ?? podStatusText(pod) };
+  const { reason, message } = state?.waiting ?? {};
+  if (reason === dependencyWaitReason && message !== undefined)
+    return { State: "created", Status: message.replace(/^w/, "W") };
+  return { State: restartCount > 0 ? "restarting" : "created", Status: reason ?? podStatusText(pod) };
 }
 
 const portSchema = z.object({

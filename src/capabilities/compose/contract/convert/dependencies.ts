@@ -5,6 +5,7 @@ import type { DependencyState } from "../lifecycle.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
+import { isOnBoardsOf } from "./siblings.ts";
 
 const states: ReadonlyMap<string, DependencyState> = new Map([
   ["service_started", "started"],
@@ -76,30 +77,42 @@ export function addWaits(pod: DraftPod, own: readonly Dependency[], conversion: 
     if (dependency.state !== "started" || !waits.has(name)) waits.set(name, dependency.state);
   }
   for (const [name, state] of waits) pod.addToAnnotation(startsAfterAnnotation, `${name}=${state}`);
-  for (const service of pod.services.slice(1)) addContainerWaits(service, pod, own, conversion);
-  return listOptionalNames(own.filter(isBetweenPods));
+  for (const service of pod.services) addContainerWaits(service, pod, own, conversion);
+  return listOptionalNames(own.filter(isBetweenPods), formatAwaitedName);
 }
 
-function listOptionalNames(dependencies: readonly Dependency[]): string[] | undefined {
-  const required = new Set(dependencies.filter(({ isRequired }) => isRequired).map(formatAwaitedName));
-  return omitIfEmpty([...new Set(dependencies.map(formatAwaitedName))].filter((name) => !required.has(name)));
+function listOptionalNames(
+  dependencies: readonly Dependency[],
+  format: (each: Dependency) => string,
+): string[] | undefined {
+  const required = new Set(dependencies.filter(({ isRequired }) => isRequired).map(format));
+  return omitIfEmpty([...new Set(dependencies.map(format))].filter((name) => !required.has(name)));
 }
 
-/** Returns the name of another pod, of a container in the same pod, or `pod/container` for one that completes in another pod. */
-function formatAwaitedName({ pod, other, otherPod, state }: Dependency): string {
+/** Returns the name of the other pod, or `pod/container` for a container that completes while its pod goes on. */
+function formatAwaitedName(dependency: Dependency): string {
+  const { other, otherPod, state } = dependency;
+  const isJob = other === otherPod.main && !otherPod.isGlobal;
+  return state === "completed" && !isJob ? formatAwaitedContainer(dependency) : otherPod.name;
+}
+
+function formatAwaitedContainer({ pod, other, otherPod }: Dependency): string {
   const container = toKubernetesName(other.key);
-  if (otherPod === pod) return container;
-  return state === "completed" && other !== otherPod.main ? `${otherPod.name}/${container}` : otherPod.name;
+  return otherPod === pod ? container : `${otherPod.name}/${container}`;
 }
 
+/** Adds the waits that the board obeys: for the containers of the same pod, and for its own copies of global services. */
 function addContainerWaits(service: Value, pod: DraftPod, own: readonly Dependency[], conversion: Conversion): void {
-  const inPod = own.filter((each) => each.service === service && each.otherPod === pod);
-  const startsAfter = Object.fromEntries(inPod.map((each) => [formatAwaitedName(each), each.state]));
+  const isMain = service === pod.main;
+  const isOnBoard = ({ otherPod }: Dependency) => (otherPod === pod ? !isMain : isOnBoardsOf(otherPod, pod));
+  const onBoard = own.filter((each) => each.service === service && isOnBoard(each));
+  const startsAfter = Object.fromEntries(onBoard.map((each) => [formatAwaitedContainer(each), each.state]));
   pod.addToLifecycle(service, {
-    networkOwner: pod.mainName,
+    networkOwner: isMain ? undefined : pod.mainName,
     startsAfter: omitIfEmpty(startsAfter),
-    optional: listOptionalNames(inPod),
+    optional: listOptionalNames(onBoard, formatAwaitedContainer),
   });
+  if (isMain) return;
   conversion.noteChange(
     service,
     `${service.key} now waits for ${pod.main.key}, whose network it shares, and is restarted when ${pod.main.key} ends`,

@@ -55,10 +55,8 @@ export function convertRestartPolicies(
     if (when === undefined || retries !== undefined) return { restartPolicy: "Never", backoffLimit: retries ?? 0 };
     return { restartPolicy: "OnFailure", backoffLimit: 1_000_000 };
   }
-  if (isAwaited)
-    throw main.error(
-      `${main.key} never completes, because it is global or shares its network: depend on service_started`,
-    );
+  if (isAwaited && pod.services.length > 1)
+    throw main.error(`${main.key} never completes, because it shares its network: depend on service_started`);
   for (const service of pod.services) addContainerPolicy(service, pod, dependencies, conversion);
   return undefined;
 }

@@ -1,0 +1,79 @@
+/** Decides which containers of a global service wait for their board's copies of other services. Pure. */
+
+import { findLatestContainer } from "../../../../agent/pod/observed-pod.ts";
+import { type ContainerVerdict, type ContainerVerdicts, liveSandbox } from "../../../../agent/pod/plan.ts";
+import { dependencyWaitReason } from "../../../../api/rules/pod-health.ts";
+import { annotationItems, startsAfterAnnotation } from "../../contract/annotations.ts";
+import {
+  type AwaitedSibling,
+  type DependencyState,
+  describeState,
+  findContainerLifecycle,
+  listAwaitedSiblings,
+} from "../../contract/lifecycle.ts";
+import { findFinalExitCode, type LifecycleView } from "./plan.ts";
+
+/** For each state, whether a container has it, may still reach it, or has failed to. */
+export type Progress = Readonly<Record<DependencyState, "reached" | "pending" | "failed">>;
+/** `absent`: the board has no pod of the service. */
+export type Standing = Progress[DependencyState] | "absent";
+
+export function describeProgress(view: LifecycleView, name: string): Progress {
+  const latest = findLatestContainer(view.observed, "app", name);
+  const { id = "", state, exitCode } = latest ?? {};
+  const final = findFinalExitCode(view, name);
+  const hasRun = hasRunInSandbox(view, name);
+  const hasCrashed = hasRun && state === "exited" && exitCode !== 0;
+  const isUnhealthy = final !== undefined || hasCrashed || view.probes.failing.has(id);
+  const isHealthy = hasRun && state === "running" && !view.probes.unready.has(id);
+  return {
+    started: hasRun || final !== undefined ? "reached" : "pending",
+    healthy: isHealthy ? "reached" : isUnhealthy ? "failed" : "pending",
+    completed: final === 0 ? "reached" : final !== undefined || hasCrashed ? "failed" : "pending",
+  };
+}
+
+/** A boot, and a restart of the engine, give a pod another sandbox. A crash does not. */
+function hasRunInSandbox({ observed }: LifecycleView, name: string): boolean {
+  const latest = findLatestContainer(observed, "app", name);
+  return latest !== undefined && latest.state !== "created" && latest.sandboxId === liveSandbox(observed)?.id;
+}
+
+/**
+ * As with Docker, a container that has crashed starts again without waiting. `mayArrive`: an absent service's pod may
+ * still be on its way to the board.
+ */
+export function planSiblingWaits(
+  view: LifecycleView,
+  findStanding: (sibling: AwaitedSibling) => Standing,
+  mayArrive: boolean,
+): ContainerVerdicts {
+  // During an update, an old pod gets the new annotation, which may name services that it has never needed.
+  const needed = annotationItems(view.pod.metadata, startsAfterAnnotation).map((item) => item.split(/[/=]/)[0]);
+  const verdicts = new Map<string, ContainerVerdict>();
+  for (const { name } of view.pod.spec.containers) {
+    if (hasRunInSandbox(view, name)) continue;
+    const hasRunBefore = findLatestContainer(view.observed, "app", name)?.startedAtMs !== undefined;
+    const unmet = listAwaitedSiblings(findContainerLifecycle(view.lifecycle, name))
+      .filter(({ app }) => needed.includes(app))
+      .map((sibling) => ({ ...sibling, standing: findStanding(sibling) }))
+      .filter(({ standing, state, isOptional }) => {
+        if (standing === "reached" || standing === "pending") return standing === "pending";
+        // The migration of this version has completed once. A later one that fails must not keep it down after a boot.
+        if (state === "completed" && hasRunBefore) return false;
+        return !isOptional || (standing === "absent" && mayArrive);
+      });
+    const first = unmet.find(({ standing }) => standing === "failed") ?? unmet[0];
+    if (first === undefined) continue;
+    const message = `waiting until ${describeState(first.container, first.state)}${causes[first.standing]}`;
+    verdicts.set(name, { type: "wait", problem: { reason: dependencyWaitReason, message } });
+  }
+  return verdicts;
+}
+
+const causes: Readonly<Record<Standing, string>> = {
+  reached: "",
+  pending: "",
+  absent: ", but this board has no pod of it",
+  failed: ", but it has failed on this board: read its log",
+};
