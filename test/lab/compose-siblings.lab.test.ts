@@ -126,6 +126,17 @@ it("lists all boards for a replicated caller, and under tasks.NAME", async () =>
   expect(await call("b2", "till", "tasks.db:8080")).not.toContain("failed tasks.db:8080");
 });
 
+it("leads a BoardJob to a published port of its own board's service", async () => {
+  const script = "for n in 1 2 3 4 5 6 7 8; do wget -qO- http://db:8080/who; done; exec sleep 9999";
+  const flags = ["-n", "shop", "--image", "bramble/hello:1", "--kubeconfig", lab.kubeconfig];
+  await runTool([brambleProgram, "create", "boardjob", "dump", ...flags, "--", "sh", "-c", script]);
+  for (const board of boards) {
+    const readLog = async () => lab.docker(board, "logs", await findContainer(board, "run")).catch(String);
+    await expect.poll(readLog, soon).toBe(`${board}-1\n`.repeat(8));
+  }
+  await bramble("delete boardjob dump -n shop");
+});
+
 it("starts each till after its own board's database and migration, also in an update", async () => {
   await expectStarts(1);
   await apply(2);

@@ -5,6 +5,7 @@ import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { networkPolicyResource } from "../../../api/kinds/networking/network-policy.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
+import { serviceResource } from "../../../api/kinds/service.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { referencesOf } from "../../../api/pod-references.ts";
 import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
@@ -50,6 +51,8 @@ export const boardJobSlices: SliceExtension = ({ informers, touch }) => {
   informers
     .for(networkPolicyResource)
     .onChange(({ object }) => touchBoardsOf(jobsIn.get(object.metadata.namespace ?? "")));
+  // Services decide the search list of a run's pod.
+  informers.for(serviceResource).onChange(({ object }) => touchBoardsOf(jobsIn.get(object.metadata.namespace ?? "")));
   informers.for(namespaceResource).onChange(({ key }) => touchBoardsOf(jobsIn.get(key)));
   informers.for(loadedImageResource).onChange(() => touchBoardsOf(jobs.cache.values()));
   return {

@@ -10,6 +10,9 @@ import type { Annotated } from "./annotations.ts";
 /** Each name of each caller is a DNS record on every board. */
 const recordsMax = 16_384;
 
+/** Among the callers, this stands for the runs of all BoardJobs in the namespace. */
+export const boardJobCaller = "BoardJob";
+
 const groupSchema = z.object({
   /** The `app.kubernetes.io/name` of the calling pods. */
   callers: z.array(z.string()),

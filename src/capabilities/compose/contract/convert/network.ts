@@ -3,12 +3,12 @@
 import { allPortsAnnotation } from "../../../../api/services/all-ports.ts";
 import { aliasesAnnotation, appNameLabel, networkOfAnnotation, networksAnnotation } from "../annotations.ts";
 import { listMemberNames, type NetworkRequest } from "../networks.ts";
-import { type SiblingGroup, siblingNames } from "../siblings.ts";
+import { boardJobCaller, type SiblingGroup, siblingNames } from "../siblings.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { type JoinedNetwork, readJoinedNetworks, shareNetwork } from "./project-networks.ts";
-import { listLocalCallers } from "./siblings.ts";
+import { isOnBoardsOf, listLocalCallers } from "./siblings.ts";
 
 /** The most replicas that get an address each. With more, the names resolve to the pods' own addresses. */
 const addressesMax = 8;
@@ -82,11 +82,18 @@ export function addSiblingNames(
   conversion: Conversion,
 ): void {
   const byNames = new Map<string, SiblingGroup>();
-  for (const caller of listLocalCallers(pod, pods, conversion)) {
-    const names = listNamesFor(caller, pod, conversion);
-    if (names.length > 0) byNames.getOrInsert(names.join(), { callers: [], names }).callers.push(caller.name);
-  }
+  const addCaller = (caller: string, names: string[]) => {
+    if (names.length > 0) byNames.getOrInsert(names.join(), { callers: [], names }).callers.push(caller);
+  };
+  for (const caller of listLocalCallers(pod, pods, conversion))
+    addCaller(caller.name, listNamesFor(caller, pod, conversion));
   if (byNames.size === 0) return;
+  // A job's boards are unknown here. It stays on its board if the service runs wherever the project does.
+  if (pods.every((other) => !other.isGlobal || isOnBoardsOf(pod, other)))
+    addCaller(
+      boardJobCaller,
+      toDnsNames([...listOutsideNames(pod, conversion), `${pod.name}.${conversion.namespace}`]),
+    );
   addService(
     pod,
     "-address",
@@ -104,8 +111,12 @@ function listNamesFor(caller: DraftPod, target: DraftPod, conversion: Conversion
   if ((networks.length === 0 && !isOutside(target)) || (joined.length === 0 && !isOutside(caller))) return [];
   const common = networks.filter((network) => shareNetwork(joined, [network]));
   const names = buildRequest(target, common, [1], conversion).networks.flatMap(listMemberNames);
-  if (isOutside(caller) || isOutside(target)) names.push(target.name, ...listNamespaceAliases(target, conversion));
+  if (isOutside(caller) || isOutside(target)) names.push(...listOutsideNames(target, conversion));
   return names.length === 0 ? [] : toDnsNames([...names, `${target.name}.${conversion.namespace}`]);
+}
+
+function listOutsideNames(pod: DraftPod, conversion: Conversion): string[] {
+  return [pod.name, ...listNamespaceAliases(pod, conversion)];
 }
 
 function adviseOnNames({ main, name, isRenamed }: DraftPod, { project, namespace }: Conversion): void {

@@ -55,6 +55,11 @@ it.each([
   expect(listLocalNames(`db: ${db}, till: ${till}`).includes("db")).toBe(isLocal);
 });
 
+it("keeps a BoardJob on its board, unless the project has boards without the service", () => {
+  expect(listLocalNames(`db: ${global()}, till: ${global()}`, "BoardJob")).toContain("db");
+  expect(listLocalNames(`db: ${constrained("node.role == manager")}, till: ${global()}`, "BoardJob")).toEqual([]);
+});
+
 it("keeps the published port of a name on the fleet's network", () => {
   const { find } = converted(`services: {db: ${global("labels: {bramble.io/network: fleet}, ports: [80:8080]")}}`);
   expect(find("Service", "db-address").spec.ports).toMatchObject([{ port: 80, targetPort: 8080 }]);

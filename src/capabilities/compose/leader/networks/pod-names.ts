@@ -1,11 +1,12 @@
 /** Computes the name settings that a voter adds to a Compose service's pod when it sends the pod to its board. */
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import type { Service } from "../../../../api/kinds/service.ts";
+import { controllerOf } from "../../../../api/meta/owner.ts";
 import { readAllPorts } from "../../../../api/services/all-ports.ts";
 import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "../../../../api/services/cluster-dns.ts";
 import { appNameLabel } from "../../contract/annotations.ts";
 import { formatNetworkDomain, formatNetworkKey } from "../../contract/networks.ts";
-import { formatSiblingDomain, readSiblingGroups } from "../../contract/siblings.ts";
+import { boardJobCaller, formatSiblingDomain, readSiblingGroups } from "../../contract/siblings.ts";
 import { isPodOfMember, listMembers, type Member } from "./members.ts";
 
 /** The space for these domains in the search list. musl ignores a list of more than 256 characters. */
@@ -17,10 +18,11 @@ export function planPodNames(pod: Pod, services: readonly Service[]): Readonly<R
   const own = members.find((member) => isPodOfMember(pod, member));
   const { namespace = "", labels } = pod.metadata;
   const app = labels?.[appNameLabel] ?? "";
+  const caller = controllerOf(pod)?.kind === "BoardJob" ? boardJobCaller : app;
   const local = services.filter(({ metadata }) =>
-    readSiblingGroups(metadata).some(({ callers }) => callers.includes(app)),
+    readSiblingGroups(metadata).some(({ callers }) => callers.includes(caller)),
   );
-  const first = local.length === 0 ? [] : [formatSiblingDomain(namespace, app, clusterDomain)];
+  const first = local.length === 0 ? [] : [formatSiblingDomain(namespace, caller, clusterDomain)];
   if (own === undefined || own.networks.length === 0)
     return local.length === 0
       ? undefined
@@ -28,7 +30,7 @@ export function planPodNames(pod: Pod, services: readonly Service[]): Readonly<R
   // A program may listen at its service's name, which must then be the pod's own address.
   const isOwnName =
     readAllPorts(own.service.metadata.annotations)?.count === 1 ||
-    local.some(({ spec }) => spec.selector?.[appNameLabel] === app);
+    local.some(({ spec }) => spec.selector?.[appNameLabel] === caller);
   const names = new Set(own.networks.flatMap(({ aliases }) => aliases));
   return {
     [searchDomainsAnnotation]: listSearchDomains(own, first, members, services).join(","),
