@@ -21,7 +21,7 @@ let scratch = "";
 let lab: Lab;
 
 /** The database answers with its board and version, and only some seconds after its start. */
-const composeFile = (version: number) => `
+const composeFile = (version: number, dbMode: string) => `
 x-common: &common
   image: bramble/hello:1
   deploy: {mode: global}
@@ -31,6 +31,7 @@ x-common: &common
 services:
   db:
     <<: *common
+    deploy: {mode: global, ${dbMode}}
     container_name: store
     networks: {default: {aliases: [sql]}}
     ports: ["8091:8080", "8092:8080"]
@@ -61,8 +62,8 @@ services:
 
 const bramble = (line: string) => runTool([brambleProgram, ...line.split(" "), "--kubeconfig", lab.kubeconfig]);
 
-async function apply(version: number): Promise<void> {
-  changeFiles(scratch, { "shop/compose.yaml": composeFile(version) });
+async function apply(version: number, dbMode = ""): Promise<void> {
+  changeFiles(scratch, { "shop/compose.yaml": composeFile(version, dbMode) });
   await bramble(`apply -f ${join(scratch, "shop")}`);
 }
 
@@ -126,6 +127,18 @@ it("lists all boards for a replicated caller, and under tasks.NAME", async () =>
   expect(await call("b2", "till", "tasks.db:8080")).not.toContain("failed tasks.db:8080");
 });
 
+it("spreads the calls only while the service has an endpoint_mode, and restarts nothing for that", async () => {
+  const before = await findContainer("b1", "till");
+  await apply(1, "endpoint_mode: dnsrr");
+  await expect.poll(() => lookUp("b1", "till", "db 127.0.0.11"), soon).toHaveLength(2);
+  await expect.poll(() => inside("b1", "db", "cat /etc/hosts"), soon).not.toContain("store");
+  await apply(1);
+  await expect.poll(() => inside("b1", "db", "cat /etc/hosts"), soon).toContain("store");
+  await expect.poll(() => lookUp("b1", "till", "db 127.0.0.11"), soon).toHaveLength(1);
+  await expect.poll(() => call("b1", "till", "db:8080"), soon).toEqual(["b1-1"]);
+  expect(await findContainer("b1", "till")).toBe(before);
+});
+
 it("leads a BoardJob to a published port of its own board's service", async () => {
   const script = "for n in 1 2 3 4 5 6 7 8; do wget -qO- http://db:8080/who; done; exec sleep 9999";
   const flags = ["-n", "shop", "--image", "bramble/hello:1", "--kubeconfig", lab.kubeconfig];
@@ -161,7 +174,9 @@ it("keeps the order, and finds the board's own database, after a boot without a 
   await lab.heal();
 });
 
-it("fails the call if the board's database is down", async () => {
-  await lab.docker("b1", "pause", await findContainer("b1", "db"));
-  expect(await inside("b1", "till", "busybox timeout 2 wget -qO- http://db:8080/who || echo failed")).toBe("failed\n");
+it("fails the call if the board has no database", async () => {
+  await lab.kubectl(["taint", "node", "b1", "repair=yes:NoSchedule"]);
+  await lab.kubectl("delete pods -n shop -l app.kubernetes.io/name=db --field-selector spec.nodeName=b1".split(" "));
+  await expect.poll(() => call("b1", "till", "tasks.db:8080"), soon).toEqual(["b2-2"]);
+  expect(await call("b1", "till", "db:8080")).toEqual(["failed db:8080"]);
 });
