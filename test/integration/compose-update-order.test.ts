@@ -78,7 +78,9 @@ it("keeps the old till on each board that lacks the new database, and follows th
   await untilOn("till2", "b1");
   await fleet.small.pass(30_000);
   expect(await listBoardsWith("till1")).toBe("b2,b3,b4");
-  expect(await readTillsWait()).toMatchObject({ message: "each board waits until its current db is healthy" });
+  expect(await readTillsWait()).toMatchObject({
+    message: "each board is updated once the current version of db is healthy there",
+  });
   await up("db3", "till2");
   await untilOn("till2", "b1,b2,b3,b4");
 });

@@ -72,7 +72,7 @@ export function composeUpdateOrder({ informers, clock }: ControllerContext): Upd
       if (hindrance === undefined && (pod === undefined || !hasFailed(pod, sibling)))
         return {
           reason: "Dependency",
-          message: `each board waits until its current ${describeState(name, sibling.state)}`,
+          message: `each board is updated once the current version of ${describeState(name, sibling.state)} there`,
         };
       if (sibling.isOptional) return undefined;
       const trouble = hindrance === undefined ? "has failed" : `is left behind (${describeHindrance(hindrance)})`;
