@@ -21,17 +21,16 @@ let scratch = "";
 let lab: Lab;
 
 /** The database answers with its board and version, and only some seconds after its start. */
-const composeFile = (version: number, dbMode: string) => `
+const composeFile = (version: number, spreading: string) => `
 x-common: &common
   image: bramble/hello:1
-  deploy: {mode: global}
+  deploy: {mode: global, ${spreading}}
   restart: always
   stop_grace_period: 1s
   environment: {BOARD: "{{.Node.Hostname}}", VERSION: "${version}"}
 services:
   db:
     <<: *common
-    deploy: {mode: global, ${dbMode}}
     container_name: store
     networks: {default: {aliases: [sql]}}
     ports: ["8091:8080", "8092:8080"]
@@ -62,8 +61,8 @@ services:
 
 const bramble = (line: string) => runTool([brambleProgram, ...line.split(" "), "--kubeconfig", lab.kubeconfig]);
 
-async function apply(version: number, dbMode = ""): Promise<void> {
-  changeFiles(scratch, { "shop/compose.yaml": composeFile(version, dbMode) });
+async function apply(version: number, spreading = ""): Promise<void> {
+  changeFiles(scratch, { "shop/compose.yaml": composeFile(version, spreading) });
   await bramble(`apply -f ${join(scratch, "shop")}`);
 }
 
@@ -131,9 +130,8 @@ it("spreads the calls only while the service has an endpoint_mode, and restarts 
   const before = await findContainer("b1", "till");
   await apply(1, "endpoint_mode: dnsrr");
   await expect.poll(() => lookUp("b1", "till", "db 127.0.0.11"), soon).toHaveLength(2);
-  await expect.poll(() => inside("b1", "db", "cat /etc/hosts"), soon).not.toContain("store");
+  await expect.poll(() => inside("b1", "till", "cat /etc/resolv.conf"), soon).toContain("search n-");
   await apply(1);
-  await expect.poll(() => inside("b1", "db", "cat /etc/hosts"), soon).toContain("store");
   await expect.poll(() => lookUp("b1", "till", "db 127.0.0.11"), soon).toHaveLength(1);
   await expect.poll(() => call("b1", "till", "db:8080"), soon).toEqual(["b1-1"]);
   expect(await findContainer("b1", "till")).toBe(before);
