@@ -25,7 +25,7 @@ export const subjects: readonly Subject[] = [
   {
     heading: "Claims and their copies",
     guides: "[volumes](volumes.md#copies-on-other-boards) for the defaults and limits",
-    names: `copies copy-interval copy-boards copy-empty promote-after trash-time volume-disks per-board-claims
+    names: `copies copy-interval copy-boards copy-empty promote-after trash-time volume-disks per-board-claims own-board
       before-copy after-copy copy-hook-container copy-hook-timeout`,
   },
   {
