@@ -5,14 +5,16 @@ import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
 import type { Application } from "../../../api/rules/applications/find-applications.ts";
 import { findPodTemplate } from "../../../api/rules/applications/object-uses.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { hasStatus, httpStatus } from "../../../api/send-request.ts";
-import { list, type RequestSession } from "../../../api/typed-requests.ts";
+import { list, type RequestSession, read } from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { toShellWord } from "../../../lib/quote-for-shell.ts";
 import { type BackupSchedule, backupScheduleResource } from "../../backups/contract/backup-schedule.ts";
 import { isSelectedForBackup } from "../../backups/contract/claim-backup.ts";
 import { findBackupRoot } from "../../backups/contract/path-key.ts";
 import { noScheduleText, requestBackup } from "../../backups/contract/request-backup.ts";
+import { statusEntriesByKey } from "../../backups/contract/source-entries.ts";
 import { writableHostPath, writableHostPaths } from "../../volumes/contract/host-paths.ts";
 
 /** Lists the claims with the application's data, also those that it shares. */
@@ -53,7 +55,9 @@ export async function backUpApplication(
     if (named.length === 0)
       throw new UsageError(scheduleName === undefined ? noScheduleText : `there is no BackupSchedule ${scheduleName}`);
     const folders = await locateDataFolders(session, application);
-    await requestBackup(session, chooseSchedule(named, application, folders).metadata.name);
+    const { name } = chooseSchedule(named, application, folders).metadata;
+    await requestBackup(session, name);
+    requireSavedBoard(await read(session, backupScheduleResource, name), application);
     for (const { path } of folders.filter(({ boards }) => boards.length === 0))
       session.io.err(`Warning: the folder ${path} is not in this backup, because no pod mounts it now\n`);
   } catch (cause) {
@@ -63,6 +67,15 @@ export async function backUpApplication(
       { cause },
     );
   }
+}
+
+/** A run succeeds without the boards that are away or metered. For this application, that must not be all of them. */
+function requireSavedBoard({ status }: BackupSchedule, application: Application): void {
+  const entries = listDataClaims(application)
+    .filter((claim) => ownBoardOf(claim) !== undefined)
+    .flatMap(({ metadata }) => statusEntriesByKey(status).get(`${metadata.namespace}/${metadata.name}`) ?? []);
+  if (entries.length > 0 && entries.every(({ reason }) => reason !== undefined))
+    throw new UsageError(`the backup has no board's own claims of ${application.name}, for the reasons above`);
 }
 
 /** Chooses the first schedule that covers all claims and folders of the application. Throws `UsageError`. */

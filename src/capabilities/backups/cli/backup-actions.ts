@@ -29,7 +29,12 @@ export interface FleetFromBackup extends RestoredFleet {
   readonly backup: Backup;
   readonly lostBoards: readonly string[];
   /** The claims of lost boards, with the times of their data. The time is undefined if no backup has the claim. */
-  readonly claims: readonly { readonly claim: string; readonly timeMs: number | undefined }[];
+  readonly claims: readonly {
+    readonly claim: string;
+    readonly timeMs: number | undefined;
+    /** Set for a board's own claim. */
+    readonly board?: string | undefined;
+  }[];
   /** Claims of lost boards that have a copy on a board that still has its data. */
   readonly copied: readonly string[];
   /** Claims whose volumes were made by hand on a board. */

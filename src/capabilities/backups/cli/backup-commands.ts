@@ -12,16 +12,18 @@ import { formatOption, type OutputFormat } from "../../../cli/output.ts";
 import { addBoardOptions, addConnectionOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { BackupList } from "../contract/backup-catalogue.ts";
+import { selectOfBoard } from "../contract/board-summary.ts";
 import { parseRepository } from "../contract/repository-address.ts";
 import type { BackupActions, RepositoryOptions } from "./backup-actions.ts";
 import { formatBackupTable } from "./backup-texts.ts";
-import { restoreApplication } from "./restore-application.ts";
+import { type ApplicationFlags, restoreApplication } from "./restore-application.ts";
 import type { FleetFlags } from "./restore-fleet.ts";
 import { type ClaimFlags, restoreClaim, restoreNamespace, restorePath } from "./restore-objects.ts";
 import { backUpNow, listScheduleBackups, releaseBackup, warnOfUnreadableSnapshots } from "./schedule-requests.ts";
 
 type ScheduleFlags = PlaceFlags & { readonly schedule?: string };
-type ListFlags = ScheduleFlags & Partial<RepositoryOptions> & { readonly output: OutputFormat };
+type ListFlags = ScheduleFlags &
+  Partial<RepositoryOptions> & { readonly output: OutputFormat; readonly board?: string };
 
 export function addBackupCommands(
   program: Command,
@@ -46,16 +48,18 @@ export function addBackupCommands(
   const list = addConnectionOptions(backup.command("list").description("show the backups in a repository"))
     .option("-n, --namespace <namespace>", "for a user of one namespace: that namespace; by default the kubeconfig's")
     .addOption(scheduleOption())
+    .addOption(boardOption("only the backups with this board's own data"))
     .addOption(repositoryOption("read this repository from here, without a fleet").conflicts("schedule"));
   addCredentialOptions(list)
     .addOption(formatOption())
     .action(async (flags: ListFlags) => {
-      const { repository } = flags;
-      const { backups, authority }: BackupList = await (repository === undefined
+      const { repository, board } = flags;
+      const { backups: all, authority }: BackupList = await (repository === undefined
         ? listScheduleBackups(await openShare(flags), flags.schedule)
         : io
             .interruptible((signal) => actions.listRepository({ ...flags, repository }, signal))
             .then((list) => ({ backups: warnOfUnreadableSnapshots(io, list) })));
+      const backups = board === undefined ? all : selectOfBoard(all, board);
       io.out(
         flags.output === "json" ? `${JSON.stringify(backups, undefined, 2)}\n` : formatBackupTable(backups, authority),
       );
@@ -82,7 +86,8 @@ export function addBackupCommands(
   )
     .argument("<application...>")
     .option("--to <board>", "the board that gets the data of a lost one")
-    .action(async (words: string[], flags: PlaceFlags & ClaimFlags) => {
+    .addOption(boardOption("restore only this board's own claims and folders, and stop only its pods").conflicts("to"))
+    .action(async (words: string[], flags: PlaceFlags & ApplicationFlags) => {
       const session = await openShare(flags);
       const named = parseApplications(session, restore.args[0] === "app" ? ["app", ...words] : words, flags);
       if (named === undefined)
@@ -147,6 +152,8 @@ export function addBackupCommands(
 }
 
 const scheduleOption = () => new Option("--schedule <name>", "the BackupSchedule, if there are several");
+const boardOption = (description: string) =>
+  new Option("--board <board>", description).argParser(nameParser("--board"));
 const onlyOption = () => new Option("--only", "do not restore other claims and paths of the same pods");
 const backupOption = () => new Option("--backup <id>", "as `bramble backup list` shows it; by default the newest");
 const repositoryOption = (description: string) =>

@@ -4,9 +4,11 @@ import { formatTime } from "../../../api/meta/time.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
 import { textTable } from "../../../cli/output.ts";
 import { rekeyedBoardsNotice, restoredKeysNotice } from "../../../cli/snapshot-commands.ts";
+import { formatBoardNames } from "../../../lib/board-names.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
+import { summarizeClaims } from "../contract/board-summary.ts";
 import { newerBackupRemedy } from "../contract/restore/newer-backup.ts";
 import { formatPathRestoreCommand } from "../contract/saved-paths.ts";
 import type { CompletedFleetRestore, FleetFromBackup, FleetReplacement, FolderOutcome } from "./backup-actions.ts";
@@ -24,8 +26,9 @@ export function formatBackupTable(backups: readonly Backup[], own?: string): str
       : ` (${own === undefined ? "" : "another fleet, "}${authority.slice(0, 4)})`;
   };
   const rows = backups.map(({ id, timeMs, stateTimeMs, fleet, authority, schedule, claims }) => {
-    const names = claims.slice(0, claimsNamedMax).map(({ claim }) => claim);
-    const more = claims.length > claimsNamedMax ? ` and ${claims.length - claimsNamedMax} more` : "";
+    const all = summarizeClaims(claims);
+    const names = all.slice(0, claimsNamedMax);
+    const more = all.length > claimsNamedMax ? ` and ${all.length - claimsNamedMax} more` : "";
     const size = byteText(claims.reduce((sum, { bytes }) => sum + bytes, 0));
     const time = formatTime(timeMs) + (stateTimeMs === undefined ? "" : ` (state of ${formatTime(stateTimeMs)})`);
     return [id, time, fleet + markOf(authority), schedule, size, `${names.join(", ") || "<none>"}${more}`].map((cell) =>
@@ -36,7 +39,7 @@ export function formatBackupTable(backups: readonly Backup[], own?: string): str
 }
 
 export function describeReplacement({ fleet, node, backup, newName, folders }: FleetReplacement): string {
-  const names = backup.claims.map(({ claim }) => claim).join(", ") || "no data";
+  const names = summarizeClaims(backup.claims).join(", ") || "no data";
   const lines = [
     `The backup ${backup.id} of ${formatTime(backup.timeMs)} has the fleet ${backup.fleet}, with ${names}.`,
     `It takes the place of the other fleet that this board has now, ${fleet}:`,
@@ -63,12 +66,14 @@ export function describeRestoredFleet(
   const { fleet, backup, node, address, kubeconfig, claims, copied, byHand, paths, heirOf, aside } = restored;
   const lostBoards = restored.lostBoards.filter((name) => name !== heirOf || name !== node);
   const labels = Object.entries(restored.labels).map(([key, value]) => `${key}=${value}`);
-  const rows = claims.map(({ claim, timeMs }) => [
-    `  ${claim}`,
-    timeMs === undefined
-      ? `in no backup; to use it empty, remove its annotation ${holdAnnotation}`
-      : `data of ${formatTime(timeMs)}`,
-  ]);
+  const rows = claims
+    .filter(({ board }) => board === undefined)
+    .map(({ claim, timeMs }) => [
+      `  ${claim}`,
+      timeMs === undefined
+        ? `in no backup; to use it empty, remove its annotation ${holdAnnotation}`
+        : `data of ${formatTime(timeMs)}`,
+    ]);
   const pathCommands = paths.map((path) => `  ${formatPathRestoreCommand(path, "--backup", path.backup)}\n`);
   const lines = [
     `The fleet ${fleet} is restored from the backup ${backup.id} of ${formatTime(backup.timeMs)}; ${node} at ${address} is its only voter.\n`,
@@ -83,6 +88,7 @@ export function describeRestoredFleet(
       "For about a minute after the start, no pod with a claim starts, while boards return. A claim goes on with newer data that one of them has: switch surviving boards on first.\n",
     rows.length > 0 &&
       `Without newer data, each claim gets its backup on the board of its first pod, which waits for it:\n${textTable(rows)}`,
+    ...describeOwnClaims(restored),
     ...restored.newerBackups.map((warning) => `Warning: ${warning}. ${newerBackupRemedy}.\n`),
     copied.length > 0 &&
       `These claims have a copy on a board that is kept. If it is newer than the backup, they wait for \`bramble volume promote\`: ${copied.join(", ")}.\n`,
@@ -104,6 +110,23 @@ export function describeRestoredFleet(
       : `Start it with:\n\n    ${startLine}\n`,
   ];
   return lines.filter((line) => line !== false).join("");
+}
+
+function describeOwnClaims({ claims, heirOf, node }: FleetFromBackup): (string | false)[] {
+  const own = claims.filter(({ board }) => board !== undefined);
+  const boards = [...new Set(own.flatMap(({ board }) => board ?? []))].sort();
+  const [oldestMs] = own.flatMap(({ timeMs }) => timeMs ?? []).sort((one, other) => one - other);
+  const unsaved = own.filter(({ timeMs }) => timeMs === undefined);
+  return [
+    boards.length > 0 &&
+      `The own claims of ${formatBoardNames(boards)} each wait for a board of that name, and then get its last backup${oldestMs === undefined ? "" : `, the oldest of which is of ${formatTime(oldestMs)}`}. A board with a new name begins with empty claims.\n`,
+    unsaved.length > 0 &&
+      `Warning: no backup has ${formatBoardNames(unsaved.map(({ claim }) => claim))}. To use such a claim empty, remove its annotation ${holdAnnotation}.\n`,
+    heirOf !== undefined &&
+      heirOf !== node &&
+      boards.includes(heirOf) &&
+      `Warning: ${node} does not get the own claims of ${heirOf}, so its services begin without that data. To get it, join a board called ${heirOf}, or restore the fleet with --name ${heirOf}.\n`,
+  ];
 }
 
 function describeFolder(folder: FolderOutcome, node: string): string {

@@ -6,6 +6,7 @@ import {
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { findApplication } from "../../../api/rules/applications/read-applications.ts";
+import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { createUnlessExists } from "../../../api/typed-requests.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -57,6 +58,7 @@ import {
 } from "../contract/restore/restore-group.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
 import { parseClaimKey, statusEntriesByKey } from "../contract/source-entries.ts";
+import { requireAllBoards, restoreBoards, sortOutBoards } from "./restore-boards.ts";
 import { restorePodSecurity } from "./restore-pod-security.ts";
 import { findSchedule, listBackups } from "./schedule-requests.ts";
 
@@ -69,6 +71,12 @@ export interface ClaimFlags extends ReplaceFlags, ChoiceFlags {
 export async function restoreClaim(session: ObjectSession, name: string, flags: ClaimFlags): Promise<void> {
   const claim = { namespace: session.namespace ?? "", name };
   const key = objectKey({ metadata: claim });
+  const present = flags.beside === true || flags.to === undefined ? undefined : await findClaim(session, claim);
+  const own = present && ownBoardOf(present);
+  if (own !== undefined && own !== flags.to)
+    throw new UsageError(
+      `${name} belongs to the board ${own}, and is restored only there: to get its data on ${flags.to}, in a new claim, add --beside`,
+    );
   if (flags.beside !== true)
     return restoreGroup(session, key, await listClaimsUsedWith(session, claim), flags).catch(async (error: unknown) => {
       throw await pointToApplication(session, claim, error);
@@ -187,11 +195,18 @@ export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags
     else existing.push({ claim: present, request: own });
   }
   const ties = await readTiesOfNamespace(session, namespace);
-  for (const group of splitIntoClaimGroups(existing, ({ claim }) => ({ namespace, name: claim.metadata.name }), ties)) {
-    const replacements: Replacement[] = [];
-    for (const each of group) replacements.push(await planReplacement(session, each, flags));
-    await restoreClaimsTogether(session, replacements, flags);
-  }
+  const groups = splitIntoClaimGroups(existing, ({ claim }) => ({ namespace, name: claim.metadata.name }), ties);
+  const byBoard = Map.groupBy(groups, ([first]) => first && ownBoardOf(first.claim));
+  const restoreGroupsOf = async (board: string | undefined) => {
+    for (const group of byBoard.get(board) ?? []) {
+      const replacements: Replacement[] = [];
+      for (const each of group) replacements.push(await planReplacement(session, each, flags));
+      await restoreClaimsTogether(session, replacements, flags);
+    }
+  };
+  await restoreGroupsOf(undefined);
+  const boards = [...byBoard.keys()].filter((board) => board !== undefined);
+  const missed = await restoreBoards(session, await sortOutBoards(session, boards), restoreGroupsOf);
   let isComplete = true;
   for (const object of objects.filter((each) => !isClaimManifest(each))) {
     await createIfMissing(session, object).catch((thrown: unknown) => {
@@ -202,6 +217,7 @@ export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags
   for (const claim of created) await waitForClaimData(session, claim, flags);
   if (!isComplete)
     throw new UsageError(`some objects of ${namespace} are not restored: fix the errors above, then run this again`);
+  requireAllBoards(missed, `bramble backup restore app/NAME -n ${namespace} --backup ${request.backup}`);
   io.out(`The namespace ${namespace} is restored from the backup ${request.backup}.\n`);
 }
 

@@ -2,10 +2,15 @@
  * Reads backups from the tags of restic snapshots. A backup is a snapshot of the fleet's state, written last, whose
  * tags list the snapshots of the claims. A claim's snapshot that no backup lists is left from a first pass or from an
  * interrupted run.
+ *
+ * Snapshots in the boards' own repositories are listed by the backup's *supplement*, a further snapshot that has only
+ * tags. It is replaced by a shorter one while the backup is kept for only some of its boards.
  */
 import { z } from "zod";
 import { UsageError } from "../../../lib/errors.ts";
+import { memoize } from "../../../lib/memoize.ts";
 import { percentDecode } from "../../../lib/percent-decode.ts";
+import { claimKeyOfFormerFolder } from "./former-folder-keys.ts";
 
 export const resticSnapshotSchema = z.object({
   id: z.string().regex(/^[0-9a-f]{64}$/),
@@ -39,6 +44,8 @@ const savedClaimSchema = z.object({
   origin: z.string().optional(),
   /** The position of a claim's data when its backup began, as `formatPosition` writes it. Absent before 0.8.0. */
   position: z.string().optional(),
+  /** The board whose repository has the snapshot; undefined for the main repository. */
+  board: z.string().optional(),
 });
 export type SavedClaim = z.infer<typeof savedClaimSchema>;
 
@@ -66,6 +73,8 @@ const backupSchema = z.object({
   misdated: z.array(z.string()).optional(),
   /** `extra` if the run was not due by the clock, as after a request. Absent in backups of 0.8.0 and earlier. */
   run: z.enum(["scheduled", "extra"]).optional(),
+  /** True if it only completes an earlier run, with the own claims of boards that this has missed. */
+  isCatchUp: z.boolean().optional(),
 });
 export type Backup = z.infer<typeof backupSchema>;
 export type BackupOwner = Pick<Backup, "fleet" | "authority" | "schedule">;
@@ -102,7 +111,8 @@ export function buildStateTags(
     rekey,
     misdated = [],
     run,
-  }: Pick<Backup, "groups" | "apart" | "orderMs" | "isAfterLeap" | "stateTimeMs" | "rekey" | "misdated" | "run"> = {},
+    isCatchUp,
+  }: Omit<Backup, "id" | "timeMs" | "claims" | keyof BackupOwner> = {},
 ): string[] {
   return [
     ownerTag(owner),
@@ -112,7 +122,7 @@ export function buildStateTags(
     ),
     ...claims.flatMap(({ snapshot, origin }) => (origin === undefined ? [] : [`origin=${snapshot}:${origin}`])),
     ...claims.flatMap(({ snapshot, position }) => (position === undefined ? [] : [`position=${snapshot}:${position}`])),
-    ...groups.map((group) => `together=${group.map(escapeTagValue).join("+")}`),
+    ...groups.map(buildGroupTag),
     ...apart.map((key) => `apart=${escapeTagValue(key)}`),
     ...(orderMs === undefined ? [] : [`order=${orderMs}`]),
     ...(isAfterLeap === true ? ["leap"] : []),
@@ -120,7 +130,62 @@ export function buildStateTags(
     ...(rekey === undefined ? [] : [`rekey=${rekey}`]),
     ...misdated.map((uid) => `misdated=${uid}`),
     ...(run === undefined ? [] : [`run=${run}`]),
+    ...(isCatchUp === true ? ["catch-up"] : []),
   ];
+}
+
+export interface Supplement {
+  /** The ID of the backup that it belongs to. */
+  readonly backup: string;
+  readonly claims: readonly SavedClaim[];
+  /** The groups of the boards' own claims. */
+  readonly groups: readonly (readonly string[])[];
+}
+
+/** A supplement lacks the owner's usual tag, or release 0.9.0 would remove it as the rest of an interrupted run. */
+export function supplementTag(owner: BackupOwner): string {
+  return `supplement-of-${ownerTag(owner)}`;
+}
+
+export function buildSupplementTags(owner: BackupOwner, { backup, claims, groups }: Supplement): string[] {
+  const describe = ({ board, claim, snapshot, files, bytes, origin = "", position = "" }: SavedClaim) =>
+    [board, snapshot, files, bytes, origin, position, escapeTagValue(claim)].join(":");
+  return [
+    supplementTag(owner),
+    `backup=${backup}`,
+    ...claims.map((saved) => `in=${describe(saved)}`),
+    ...groups.map(buildGroupTag),
+  ];
+}
+
+/** Returns undefined for any other snapshot. */
+export const parseSupplement = memoize(({ tags }: ResticSnapshot): Supplement | undefined => {
+  const [, backup] = matchTags(tags, /^backup=(\w+)$/)[0] ?? [];
+  if (backup === undefined || tags?.some((tag) => tag.startsWith("supplement-of-")) !== true) return undefined;
+  const claims = matchTags(tags, /^in=([a-z\d.-]+):(\w+):(\d+):(\d+):([^:]*):([^:]*):(.+)$/).map(
+    ([, board, snapshot = "", files, bytes, origin, position, claim = ""]) => ({
+      claim: unescapeTagValue(claim),
+      snapshot,
+      files: Number(files),
+      bytes: Number(bytes),
+      origin: origin || undefined,
+      position: position || undefined,
+      board,
+    }),
+  );
+  return { backup, claims, groups: parseGroupTags(tags) };
+});
+
+function buildGroupTag(group: readonly string[]): string {
+  return `together=${group.map(escapeTagValue).join("+")}`;
+}
+
+function parseGroupTags(tags: ResticSnapshot["tags"]): string[][] {
+  return matchTags(tags, /^together=(.+)$/).map(([, keys = ""]) => keys.split("+").map(unescapeTagValue));
+}
+
+function matchTags(tags: ResticSnapshot["tags"], pattern: RegExp): RegExpExecArray[] {
+  return (tags ?? []).map((tag) => pattern.exec(tag)).filter((found) => found !== null);
 }
 
 /** Percent-encodes separators in a tag's value, because restic splits a tag at commas. */
@@ -135,13 +200,18 @@ function unescapeTagValue(text: string): string {
 /** Builds the list of backups from snapshots, newest first. Omits claims whose snapshots were removed. */
 export function parseBackups(snapshots: readonly ResticSnapshot[]): Backup[] {
   const present = new Set(snapshots.map(({ id }) => shortId(id)));
+  // After an interrupted replacement a backup has two supplements. The longer one is still true.
+  const shortestFirst = snapshots
+    .flatMap((snapshot) => parseSupplement(snapshot) ?? [])
+    .sort((one, other) => one.claims.length - other.claims.length);
+  const supplements = new Map(shortestFirst.map((supplement) => [supplement.backup, supplement]));
   const backups = snapshots.flatMap(({ id, time, tags }): Backup[] => {
-    const matches = (pattern: RegExp) => (tags ?? []).map((tag) => pattern.exec(tag)).filter((found) => found !== null);
+    const matches = (pattern: RegExp) => matchTags(tags, pattern);
     const [, fleet, authority = "", schedule = ""] = matches(/^bramble=(.+)\/(.+)\/(.+)$/)[0] ?? [];
     if (fleet === undefined || tags?.includes("state") !== true) return [];
     const origins = new Map(matches(/^origin=(\w+):(\w+)$/).map(([, snapshot, origin]) => [snapshot, origin]));
     const positions = new Map(matches(/^position=(\w+):(.+)$/).map(([, snapshot, position]) => [snapshot, position]));
-    const claims = matches(/^holds=(.+):(\w+):(\d+):(\d+)$/)
+    const held = matches(/^holds=(.+):(\w+):(\d+):(\d+)$/)
       .map(([, claim = "", snapshot = "", files, bytes]) => ({
         claim: unescapeTagValue(claim),
         snapshot,
@@ -151,7 +221,9 @@ export function parseBackups(snapshots: readonly ResticSnapshot[]): Backup[] {
         position: positions.get(snapshot),
       }))
       .filter(({ snapshot }) => present.has(snapshot));
-    const groups = matches(/^together=(.+)$/).map(([, keys = ""]) => keys.split("+").map(unescapeTagValue));
+    const supplement = supplements.get(shortId(id));
+    const claims = [...held, ...(supplement?.claims ?? [])];
+    const groups = [...parseGroupTags(tags), ...(supplement?.groups ?? []).map((group) => [...group])];
     const apart = matches(/^apart=(.+)$/).map(([, key = ""]) => unescapeTagValue(key));
     const [, order] = matches(/^order=(\d+)$/)[0] ?? [];
     const [, stateTime] = matches(/^state-of=(\d+)$/)[0] ?? [];
@@ -169,6 +241,7 @@ export function parseBackups(snapshots: readonly ResticSnapshot[]): Backup[] {
         ...(rekey !== undefined && { rekey }),
         ...(misdated.length > 0 && { misdated }),
         ...(run !== undefined && { run }),
+        ...(tags.includes("catch-up") && { isCatchUp: true }),
       },
     ];
   });
@@ -179,8 +252,21 @@ export function sortKeyMs({ orderMs, timeMs }: Backup): number {
   return orderMs ?? timeMs;
 }
 
+const indexClaims = memoize(
+  (claims: Backup["claims"]) =>
+    new Map([
+      ...claims.map((saved) => [claimKeyOfFormerFolder(saved.claim), saved] as const),
+      ...claims.map((saved) => [saved.claim, saved] as const),
+    ]),
+);
+
+const indexGroups = memoize(
+  ({ groups = [] }: Backup) => new Map(groups.flatMap((group) => group.map((key) => [key, group] as const))),
+);
+
+/** For a board's own claim, this may be the path that had its data before. */
 export function findSavedClaim({ claims }: Backup, key: string): SavedClaim | undefined {
-  return claims.find(({ claim }) => claim === key);
+  return indexClaims(claims).get(key);
 }
 
 export function containsAllClaims(backup: Backup, keys: readonly string[]): boolean {
@@ -188,18 +274,19 @@ export function containsAllClaims(backup: Backup, keys: readonly string[]): bool
 }
 
 /** The group of claims and paths in this backup that includes `key`. */
-export function findGroupInBackup({ groups = [] }: Backup, key: string): readonly string[] {
-  return groups.find((group) => group.includes(key)) ?? [key];
+export function findGroupInBackup(backup: Backup, key: string): readonly string[] {
+  return indexGroups(backup).get(key) ?? [key];
 }
 
 /** Whether the backup has saved these claims and paths in one pause. Up to release 0.8.0, a group was that of one pod. */
 export function areSavedAtOneMoment(backup: Backup, keys: readonly string[]): boolean {
-  const group = findGroupInBackup(backup, keys[0] ?? "");
+  const savedAs = keys.map((key) => findSavedClaim(backup, key)?.claim ?? key);
+  const group = findGroupInBackup(backup, savedAs[0] ?? "");
   // A leader of 0.6.0 lists no groups.
   return (
     keys.length < 2 ||
     backup.groups === undefined ||
-    keys.every((key) => group.includes(key) && backup.apart?.includes(key) !== true)
+    savedAs.every((key) => group.includes(key) && backup.apart?.includes(key) !== true)
   );
 }
 

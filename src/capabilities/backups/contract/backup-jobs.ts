@@ -33,6 +33,13 @@ const repositorySchema = z.object({
 });
 export type Repository = z.infer<typeof repositorySchema>;
 
+/** The repository of one board. restic ignores this directory within the main one, with every kind of target. */
+export function toBoardRepository(main: Repository, board: string, password: string): Repository {
+  const below = (text: string) => `${text.replace(/\/+$/, "")}/board-${board}`;
+  const credentials = { ...main.credentials, password };
+  return { ...main, address: below(main.address), place: below(main.place), credentials };
+}
+
 const repository = repositorySchema;
 const snapshot = z.string().regex(/^[0-9a-f]{8}$/);
 /** A PersistentVolume, and its `spec.local.path`. */
@@ -113,6 +120,8 @@ export const backupJobSchema = z.discriminatedUnion("type", [
   /** Removes snapshots, and the data that no other snapshot needs. */
   z.object({ type: z.literal("forget"), repository, snapshots: z.array(snapshot) }),
   z.object({ type: z.literal("check"), repository, readsAll: z.boolean() }),
+  /** Derives the passwords of these boards' repositories from the main one. Since 0.10.0. */
+  z.object({ type: z.literal("derivePasswords"), repository, boards: z.array(z.string()) }),
 ]);
 export type BackupJob = z.infer<typeof backupJobSchema>;
 export type JobOf<Type extends BackupJob["type"]> = Extract<BackupJob, { readonly type: Type }>;
@@ -139,6 +148,7 @@ export const jobResultSchemas = {
   readState: z.object({ keys: z.string().optional() }),
   forget: z.object({}),
   check: z.object({}),
+  derivePasswords: z.object({ passwords: z.array(z.string().min(1)) }),
 } as const satisfies Record<BackupJob["type"], z.ZodType>;
 export type JobResult<Type extends BackupJob["type"]> = z.infer<(typeof jobResultSchemas)[Type]>;
 
@@ -155,6 +165,17 @@ export class BackupError extends Error {
   constructor(reason: string, message: string) {
     super(message);
     this.reason = reason;
+  }
+}
+
+/** Returns the `BackupError` that `work` throws, if any. */
+export async function catchBackupError(work: () => Promise<unknown>): Promise<BackupError | undefined> {
+  try {
+    await work();
+    return undefined;
+  } catch (thrown) {
+    if (thrown instanceof BackupError) return thrown;
+    throw thrown;
   }
 }
 

@@ -1,4 +1,5 @@
 /** Tells the leader's volumes which backups their claims have. */
+import { memoize } from "../../../lib/memoize.ts";
 import type { ClaimName } from "../../volumes/contract/claim-groups.ts";
 import type { DataInstance } from "../../volumes/contract/data-instances.ts";
 import { parsePosition } from "../../volumes/contract/position.ts";
@@ -11,6 +12,11 @@ export const backupReader: BackupReader<BackupSchedule> = {
   selectUsedFields: ({ status }) => status.claims,
 };
 
+const indexClaims = memoize(
+  ({ claims = [] }: BackupSchedule["status"]) =>
+    new Map(claims.map((each) => [`${each.namespace}/${each.name}`, each])),
+);
+
 /** Lists each schedule's newest backup of the claim, if that has the data of this lineage. */
 export function listBackupInstances(
   { namespace, name }: ClaimName,
@@ -18,7 +24,7 @@ export function listBackupInstances(
   schedules: readonly BackupSchedule[],
 ): DataInstance[] {
   return schedules.flatMap(({ metadata, status }): DataInstance[] => {
-    const entry = status.claims?.find((each) => each.namespace === namespace && each.name === name);
+    const entry = indexClaims(status).get(`${namespace}/${name}`);
     const position = parsePosition(entry?.position ?? "");
     if (entry?.backup === undefined || position === undefined || position.lineage !== lineage) return [];
     return [{ kind: "backup", board: undefined, isOnline: true, id: entry.backup, position, schedule: metadata.name }];

@@ -37,6 +37,10 @@ const prefix = definitionPrefix.bramble;
 export const backedUpCondition = "BackedUp";
 /** A reason of `BackedUp`: a stolen board could open the repository, so the fleet's present state was left out. */
 export const exposedReason = "RepositoryExposed";
+/** Reasons for which a board's own claims are not saved. None of them fails the run. */
+export const offlineReason = "BoardOffline";
+export const meteredReason = "Metered";
+export const removedReason = "BoardRemoved";
 /** The result of the last check of the repository. */
 export const readableCondition = "Readable";
 /** Present while claims or paths have begun anew beside another fleet's backups of them, and no person has decided. */
@@ -74,6 +78,7 @@ const specSchema = define(
       { namespaces: textList, selector: labelSelectorSchema.optional() },
       { namespaces: "Only claims of these namespaces.", selector: "Only claims with these labels." },
     ).optional(),
+    includeMetered: flag,
     hostPaths: textList,
     maxPauseSeconds: int32Value.default(30),
     checkEveryDays: int32Value.default(7),
@@ -89,6 +94,7 @@ const specSchema = define(
     suspend: "Makes backups only on request.",
     keep: "How many backups are kept.",
     claims: "The claims that are saved; all by default.",
+    includeMetered: "Also saves the own claims of metered boards, whose changes then cross their links.",
     hostPaths:
       "Directories of the boards, such as `/srv` or `shed:/srv`. Writable hostPaths of pods, and volumes that were created by hand, are saved if they are at or below one of these; by default none are.",
     maxPauseSeconds: "The longest time for which a claim's pods are paused. With 0 they never are.",
@@ -133,6 +139,20 @@ const pathStatusSchema = define(
   sourceDescriptions,
 );
 
+const boardStatusSchema = define(
+  `${prefix}.BackedUpBoard`,
+  "A board whose own claims are not all saved, or whose repository has a problem.",
+  { name: requiredText, reason: text, since: time, time, repositoryProblem: text, isDamaged: flag },
+  {
+    reason: `Why the last run did not save them: \`${offlineReason}\`, \`${meteredReason}\`, \`${removedReason}\`, or the reason of one of its claims.`,
+    since: "The first of the runs that have missed it.",
+    time: "The time of the oldest backup on which its unsaved claims depend. Absent if one has no backup.",
+    repositoryProblem: "Why its repository has failed its check, or still has old backups.",
+    isDamaged: "None of its backups is removed until all its data has passed a check.",
+  },
+);
+export type BackedUpBoard = z.infer<typeof boardStatusSchema>;
+
 const backupScheduleSchema = define(
   `${prefix}.BackupSchedule`,
   "Backups of the fleet's state and of claims, in a restic repository.",
@@ -156,6 +176,7 @@ const backupScheduleSchema = define(
         lastCheckTime: time,
         claims: z.array(claimStatusSchema).optional(),
         hostPaths: z.array(pathStatusSchema).optional(),
+        boards: z.array(boardStatusSchema).optional(),
         conditions: mapList(conditionSchema, "type").optional(),
       },
       {
@@ -167,6 +188,7 @@ const backupScheduleSchema = define(
         lastBackupTime: "The start time of the last run that covered all claims and produced a backup.",
         rekey: "The ID of the CA at that run, if the fleet had been rekeyed. Another CA makes a backup due.",
         staleTime: "From this time on, that backup is too old.",
+        boards: "The boards whose own claims are not all saved, or whose repositories have a problem.",
         conditions: "`BackedUp`, `Readable` and `OlderBackups`.",
       },
     ).default({}),

@@ -9,19 +9,21 @@ import { boardLabel } from "../../../api/volume-names.ts";
 import { type BoardPath, findManualVolumePaths } from "../../volumes/contract/host-paths.ts";
 import { asideOfAnnotation } from "../../volumes/contract/volume-names.ts";
 import type { BackedUpSource, BackupSchedule, BackupScheduleSpec } from "./backup-schedule.ts";
+import { listsFormerFolder } from "./former-folder-keys.ts";
+import { statusEntriesByKey } from "./source-entries.ts";
 
 /** Whether the claim is for an ephemeral volume or for replaced data. Backups and restores skip such claims. */
 export function isTemporaryClaim(claim: PersistentVolumeClaim): boolean {
   return controllerOf(claim)?.kind === "Pod" || claim.metadata.annotations?.[asideOfAnnotation] !== undefined;
 }
 
-export function isSelectedForBackup({ claims }: BackupScheduleSpec, claim: PersistentVolumeClaim): boolean {
+export function isSelectedForBackup(spec: BackupScheduleSpec, claim: PersistentVolumeClaim): boolean {
+  const { claims } = spec;
   const { namespace = "", labels } = claim.metadata;
-  return (
-    !isTemporaryClaim(claim) &&
+  const isChosen =
     (claims?.namespaces?.includes(namespace) ?? true) &&
-    (claims?.selector === undefined || matchesLabelSelector(claims.selector, labels))
-  );
+    (claims?.selector === undefined || matchesLabelSelector(claims.selector, labels));
+  return !isTemporaryClaim(claim) && (isChosen || listsFormerFolder(spec, claim));
 }
 
 /** The time of the claim's newest backup, not counting backups on the system disk of the claim's own board. */
@@ -36,8 +38,8 @@ export function lastClaimBackupTime(
   );
   // A manually created volume counts as backed up only as recently as the oldest of its paths.
   if (times.length > 0) return times.includes(undefined) ? undefined : times.sort()[0];
-  return newestBackupTime(volume?.metadata.labels?.[boardLabel], schedules, ({ claims }) =>
-    claims?.find((entry) => entry.namespace === namespace && entry.name === name),
+  return newestBackupTime(volume?.metadata.labels?.[boardLabel], schedules, (status) =>
+    statusEntriesByKey(status).get(`${namespace}/${name}`),
   );
 }
 

@@ -3,14 +3,14 @@
  * fleet. Whether that data is wanted is a question for a person. Pure.
  */
 import { toShellWord } from "../../../lib/quote-for-shell.ts";
-import type { Backup, SavedClaim } from "./backup-catalogue.ts";
+import { type Backup, findSavedClaim, type SavedClaim } from "./backup-catalogue.ts";
 import { parsePathKey } from "./path-key.ts";
 
 /** Finds the data of this name in a backup. A path may have been on a board of another name. */
-export function findNamesake({ claims }: Backup, key: string): SavedClaim | undefined {
+export function findNamesake(backup: Backup, key: string): SavedClaim | undefined {
   const path = parsePathKey(key)?.path;
-  const isSamePath = ({ claim }: SavedClaim) => path !== undefined && parsePathKey(claim)?.path === path;
-  return claims.find(({ claim }) => claim === key) ?? claims.find(isSamePath);
+  const isSamePath = ({ claim }: SavedClaim) => parsePathKey(claim)?.path === path;
+  return findSavedClaim(backup, key) ?? (path === undefined ? undefined : backup.claims.find(isSamePath));
 }
 
 /** Finds another fleet's newest backup with data of this name, unless that fleet has gone on since `beganMs`. */

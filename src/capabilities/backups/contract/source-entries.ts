@@ -1,5 +1,6 @@
 /** The entries of claims and paths in a schedule's status, by their keys: `shop/db`, or `shed:/srv/data`. */
 import { formatTime } from "../../../api/meta/time.ts";
+import { memoize } from "../../../lib/memoize.ts";
 import type { ClaimName } from "../../volumes/contract/claim-groups.ts";
 import type { Backup } from "./backup-catalogue.ts";
 import type { BackedUpSource, BackupSchedule } from "./backup-schedule.ts";
@@ -8,12 +9,12 @@ import { findBackupRoot, parsePathKey, pathKey } from "./path-key.ts";
 type Lists = Pick<BackupSchedule["status"], "claims" | "hostPaths">;
 export type Entries = ReadonlyMap<string, BackedUpSource>;
 
-export function statusEntriesByKey({ claims = [], hostPaths = [] }: Lists): Entries {
+export const statusEntriesByKey = memoize(({ claims = [], hostPaths = [] }: Lists): Entries => {
   return new Map<string, BackedUpSource>([
     ...claims.map((entry) => [`${entry.namespace}/${entry.name}`, entry] as const),
     ...hostPaths.map((entry) => [pathKey(entry), entry] as const),
   ]);
-}
+});
 
 export function toStatusLists(entries: Entries): Lists {
   const claims: NonNullable<Lists["claims"]> = [];

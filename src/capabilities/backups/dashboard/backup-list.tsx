@@ -3,6 +3,7 @@ import { useSignal } from "@preact/signals";
 import { ColumnHeads } from "../../../dashboard/parts/column-heads.tsx";
 import { Answered } from "../../../dashboard/parts/use-answer.tsx";
 import { formatBytes, formatCount } from "../../../dashboard/state/format-values.ts";
+import { formatBoardNames } from "../../../lib/board-names.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { parseClaimKey } from "../contract/source-entries.ts";
@@ -64,6 +65,7 @@ interface BackupRowProps {
 function BackupRow({ backup, schedule, isForeign }: BackupRowProps) {
   const claimCount = backup.claims.filter(({ claim }) => parseClaimKey(claim) !== undefined).length;
   const pathCount = backup.claims.length - claimCount;
+  const boards = [...new Set(backup.claims.flatMap(({ board }) => board ?? []))].sort();
   return (
     <tr>
       <td class="cell-name">
@@ -77,6 +79,7 @@ function BackupRow({ backup, schedule, isForeign }: BackupRowProps) {
       <td data-label="Contains">
         the fleet, {formatCount(claimCount, "claim")}
         {pathCount > 0 && `, ${formatCount(pathCount, "folder")}`}
+        {boards.length > 0 && <span class="reason">with the own data of {formatBoardNames(boards, 3)}</span>}
       </td>
       <td data-label="Size">{formatBytes(backup.claims.reduce((sum, { bytes }) => sum + bytes, 0))}</td>
       <td>

@@ -1,5 +1,6 @@
 /** One schedule: its state, its times, the last backup of each claim and path, and its backups. */
 
+import { useSignal } from "@preact/signals";
 import { apiPath } from "../../../api/api-path.ts";
 import { isTimeZone, runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
@@ -23,6 +24,8 @@ import { parseClaimKey, statusEntriesByKey } from "../contract/source-entries.ts
 import { administratorRight, backupsHref, restoreHref, schedulesRight } from "./backup-links.ts";
 import { BackupList } from "./backup-list.tsx";
 import { formatLocalTime, localizeTimes } from "./browser-times.ts";
+
+const firstShownMax = 12;
 
 export interface ScheduleCardProps {
   readonly schedule: BackupSchedule;
@@ -113,7 +116,8 @@ function describeState(
   if (condition?.status === "False") return { tone: "bad", word: "Failed", text };
   if (Date.parse(staleTime ?? "") <= nowMs) return { tone: "bad", word: "Overdue", text: "the last backup is too old" };
   if (condition === undefined) return { tone: "quiet", word: "New", text: "no backup has been made yet" };
-  return { tone: "good", word: "Saved", text };
+  const isPartial = schedule.status.boards?.some(({ since }) => since !== undefined) === true;
+  return isPartial ? { tone: "warning", word: "Partly saved", text } : { tone: "good", word: "Saved", text };
 }
 
 function describeNextRun(spec: BackupScheduleSpec, nowMs: number): string {
@@ -132,9 +136,13 @@ function describeRetention({ keep }: BackupScheduleSpec): string {
 
 function SavedSources({ schedule, mayRestore }: { readonly schedule: BackupSchedule; readonly mayRestore: boolean }) {
   const { name } = schedule.metadata;
-  const entries = Array.from(statusEntriesByKey(schedule.status));
-  if (entries.length === 0) return null;
-  return (
+  const showsAll = useSignal(false);
+  const all = Array.from(statusEntriesByKey(schedule.status));
+  if (all.length === 0) return null;
+  const isCut = all.length > firstShownMax && !showsAll.value;
+  const unsavedFirst = all.toSorted(([, one], [, other]) => Number(!one.message) - Number(!other.message));
+  const entries = isCut ? unsavedFirst.slice(0, firstShownMax) : all;
+  const table = (
     <table class="rows backups" aria-label={`Data that ${name} saves`}>
       <ColumnHeads columns={["Claim or folder", "Last backup", "Size", ...(mayRestore ? ["Action"] : [])]} />
       <tbody>
@@ -161,5 +169,17 @@ function SavedSources({ schedule, mayRestore }: { readonly schedule: BackupSched
         ))}
       </tbody>
     </table>
+  );
+  return (
+    <>
+      {table}
+      {isCut && (
+        <div class="actions">
+          <button type="button" class="button" onClick={() => (showsAll.value = true)}>
+            Show all {all.length} claims and folders
+          </button>
+        </div>
+      )}
+    </>
   );
 }

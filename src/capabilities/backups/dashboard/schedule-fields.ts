@@ -22,6 +22,7 @@ export interface ScheduleFields {
   readonly credentials: Readonly<Partial<Record<CredentialKey, string>>>;
   readonly namespaces: string;
   readonly labels: string;
+  readonly includeMetered: boolean;
   readonly hostPaths: readonly { readonly path: string }[];
   /** A key of `timePresets`, or `other` for `cron`, or `request` for a suspended schedule. */
   readonly when: string;
@@ -81,6 +82,7 @@ export function readScheduleFields(schedule: BackupSchedule | undefined): Schedu
     credentials: {},
     namespaces: spec.claims?.namespaces?.join(", ") ?? "",
     labels: formatLabels(spec),
+    includeMetered: spec.includeMetered === true,
     hostPaths: (spec.hostPaths ?? []).map((path) => ({ path })),
     when: spec.suspend === true ? "request" : preset,
     cron: spec.schedule,
@@ -190,6 +192,7 @@ function buildSpec(fields: ScheduleFields, before: BackupScheduleSpec): BackupSc
       namespaces.length === 0 && selector === undefined
         ? undefined
         : { namespaces: namespaces.length === 0 ? undefined : namespaces, selector },
+    includeMetered: fields.includeMetered || undefined,
     hostPaths: hostPaths.length === 0 ? undefined : hostPaths,
     maxPauseSeconds: parseCount(fields.maxPauseSeconds, "Longest pause") ?? newSpec.maxPauseSeconds,
     checkEveryDays: parseCount(fields.checkEveryDays, "Days between checks") ?? newSpec.checkEveryDays,

@@ -6,7 +6,7 @@ import { apiPath } from "../../../api/api-path.ts";
 import { hasStatus, httpStatus } from "../../../api/send-request.ts";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
-import { ListField, SelectField, TextField } from "../../../dashboard/parts/form/fields.tsx";
+import { CheckField, ListField, SelectField, TextField } from "../../../dashboard/parts/form/fields.tsx";
 import { type Draft, useDraft } from "../../../dashboard/parts/form/use-draft.ts";
 import { podsByName } from "../../../dashboard/store.ts";
 import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
@@ -93,6 +93,11 @@ function SourceFields({ draft }: { readonly draft: Draft<ScheduleFields> }) {
           <TextField label="Only these namespaces" placeholder="all" {...bindText(draft, "namespaces")} />
           <TextField label="Only claims with these labels" placeholder="backup=yes" {...bindText(draft, "labels")} />
         </div>
+        <CheckField
+          label="Also save the own claims of metered boards"
+          value={draft.value.includeMetered}
+          onChange={(includeMetered) => draft.set({ includeMetered })}
+        />
       </fieldset>
       <ListField
         label="Folders of boards"

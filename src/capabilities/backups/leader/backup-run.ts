@@ -8,27 +8,30 @@ import { findCondition, withCondition } from "../../../api/meta/condition.ts";
 import { formatTime, parseTime } from "../../../api/meta/time.ts";
 import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { epochMs } from "../../../lib/dates.ts";
-import { copyEmptyAnnotation } from "../../volumes/contract/copy-settings.ts";
 import type { DataUsers } from "../../volumes/contract/data-users.ts";
+import { inParallel } from "../../../lib/in-parallel.ts";
 import { restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
   type Backup,
   type BackupOwner,
-  buildClaimTags,
   buildStateTags,
-  type ClaimInBackup,
+  buildSupplementTags,
   describeUnreadableSnapshots,
-  findLastClaimBackup,
   isOwnedBy,
   parseBackups,
-  type SavedClaim,
+  parseSupplement,
+  type SnapshotList,
+  type Supplement,
+  supplementTag,
 } from "../contract/backup-catalogue.ts";
-import { BackupError, isTooOldForGroupBackups, type SnapshotLabels } from "../contract/backup-jobs.ts";
+import { BackupError, catchBackupError, type SnapshotLabels } from "../contract/backup-jobs.ts";
 import {
+  type BackedUpBoard,
   type BackedUpSource,
   type BackupSchedule,
   backedUpCondition,
@@ -49,14 +52,15 @@ import {
   toStatusLists,
 } from "../contract/source-entries.ts";
 import { computeOrderFields, describeSuspectTimes } from "./backup-times.ts";
+import { BoardRepositories } from "./board-repositories.ts";
 import { findBackupsOfFormerData } from "./former-data.ts";
-import { isCheckDue, isDueByClock, isRetriableFailure, notPrunedReason, type Scope } from "./plan.ts";
+import { describePosition, GroupSaver } from "./group-saver.ts";
+import { listUnsavedBoards, ownBoardOfGroup } from "./own-boards.ts";
+import { isCheckDue, isDueByClock, notPrunedReason, type Scope } from "./plan.ts";
 import type { BackupPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
-import { snapshotsToForget } from "./retention.ts";
-import { describeApart, describeSuccessfulRun, summarizeSaveFailures } from "./run-messages.ts";
-import type { GroupSave, SaveOutcome } from "./save-claim.ts";
-import { saveOnBoards } from "./save-on-boards.ts";
+import { planRemoval, type Removal } from "./retention.ts";
+import { describeSuccessfulRun, summarizeSaveFailures } from "./run-messages.ts";
 import { planSaveGroups, type Source, splitOffBoardless, toClaimSources } from "./sources.ts";
 
 type Status = BackupSchedule["status"];
@@ -82,6 +86,9 @@ export interface RunContext {
 }
 
 const listMsMax = 600_000;
+/** A slow board takes one place, so the others go on. More would only divide the repository's link. */
+const boardsAtOnceMax = 8;
+const reportGapMs = 30_000;
 
 export class BackupRun {
   readonly #context: RunContext;
@@ -124,15 +131,24 @@ export class BackupRun {
       const unsaved = await catchBackupError(() => this.#saveClaimsAndState(session, earlier));
       // Continue if the disk is full, because removing old backups may free space.
       if (unsaved !== undefined && unsaved.reason !== "DiskFull") throw unsaved;
-      if (isCheckDue(this.#schedule, this.#scope, this.#startMs)) await this.#checkRepository(session);
-      const unpruned = await catchBackupError(() => this.#removeOldBackups(session));
+      const isDue = isCheckDue(this.#schedule, this.#scope, this.#startMs);
+      if (isDue) await this.#checkRepository(session);
+      const boards = new BoardRepositories(session, this.#status.boards ?? []);
+      const unpruned = await catchBackupError(async () => {
+        await this.#checkBoards(session, boards, isDue);
+        await this.#removeOldBackups(session, boards);
+      });
+      this.#setBoards(boards.addTo(this.#status.boards ?? []));
       const problem =
         unsaved ?? summarizeSaveFailures(statusEntriesByKey(this.#status)) ?? (unpruned && pruneFailedError(unpruned));
       if (unsaved === undefined && this.#exposure !== undefined)
         throw oldStateError(this.#exposure, this.#stateTimeMs, problem);
       if (problem !== undefined) throw problem;
     });
-    const success = [describeSuccessfulRun(statusEntriesByKey(this.#status)), this.#clockWarning ?? []]
+    const success = [
+      describeSuccessfulRun(statusEntriesByKey(this.#status), this.#status.boards ?? []),
+      this.#clockWarning ?? [],
+    ]
       .flat()
       .join("; ");
     this.#setCondition(backedUpCondition, failure, "Saved", success);
@@ -149,7 +165,7 @@ export class BackupRun {
     const conditions = this.#status.conditions?.filter(({ type }) => type !== readableCondition);
     this.#status = {
       ...this.#status,
-      ...(isNew && { conditions, lastCheckTime: undefined }),
+      ...(isNew && { conditions, lastCheckTime: undefined, boards: undefined }),
       repository: place,
       board: session.repositoryBoard,
     };
@@ -159,50 +175,35 @@ export class BackupRun {
 
   async #saveClaimsAndState(session: RepositorySession, earlier: readonly Backup[]): Promise<void> {
     const known = statusEntriesByKey(this.#status);
-    const entries = new Map<string, BackedUpSource>();
-    const saved: SavedClaim[] = [];
-    const groups: string[][] = [];
-    const apart: string[] = [];
     // Read before the claims, so that a namespace which is created again meanwhile gets nothing of the deleted one.
     const misdated = Array.from(this.#context.namespaces.values())
       .filter(({ metadata }) => oldestAllowedMs(metadata) > this.#startMs)
       .flatMap(({ metadata }) => metadata.uid ?? []);
-    for (const group of this.#readGroupsToSave()) {
-      const keys = group.map(({ key }) => key);
-      const isDue = this.#scope === "all" || keys.some((key) => isRetriableFailure(known.get(key)?.reason));
-      const { outcomes, whyApart } = isDue ? await this.#saveGroup(session, group, earlier, known) : {};
-      for (const key of keys) {
-        const outcome = outcomes?.get(key);
-        const entry =
-          outcome === undefined
-            ? known.get(key)
-            : this.#buildStatusEntry(outcome, findNewestBackup(earlier, key), known.get(key));
-        const olderBackup = this.#findOlderBackup(key, known.get(key));
-        if (entry !== undefined) entries.set(key, { ...entry, olderBackup });
-        if (outcome === undefined || outcome instanceof BackupError) continue;
-        saved.push(outcome.saved);
-        if (whyApart === undefined) continue;
-        apart.push(key);
-        entries.set(key, { ...entry, olderBackup, message: describeApart(whyApart) });
-      }
-      if (isDue && keys.length > 1) groups.push(keys);
-    }
+    const { saver, keysByBoard } = await this.#saveGroups(session, earlier, known);
+    const { entries, saved, groups, ownGroups, apart } = saver;
+    for (const [key, entry] of entries)
+      entries.set(key, { ...entry, olderBackup: this.#findOlderBackup(key, known.get(key)) });
     if (this.#scope === "all" || saved.length > 0) {
       await this.#reportStep("saving the fleet's state");
       const { parts, keys } = await this.#takeState(session, earlier);
       const { rekey } = this.#context.ports;
+      const inMain = saved.filter(({ board }) => board === undefined);
+      const inBoards = saved.filter(({ board }) => board !== undefined);
       const labels = this.#snapshotLabels(
-        buildStateTags(this.#owner, saved, {
+        buildStateTags(this.#owner, inMain, {
           groups,
           apart,
           rekey,
           misdated,
           run: this.#classifyRun(earlier),
+          isCatchUp: this.#scope === "rest" && inBoards.length > 0,
           stateTimeMs: this.#stateTimeMs,
           ...computeOrderFields(earlier, this.#startMs),
         }),
       );
       const { snapshot } = await session.runJob(session.repositoryBoard, { type: "saveState", labels, keys }, parts);
+      if (inBoards.length > 0)
+        await this.#writeSupplement(session, { backup: snapshot, claims: inBoards, groups: ownGroups }, this.#startMs);
       for (const { claim: key, position } of saved)
         entries.set(key, { ...entries.get(key), ...describePosition(snapshot, position) });
       this.#status = {
@@ -212,6 +213,7 @@ export class BackupRun {
       };
     }
     this.#status = { ...this.#status, ...toStatusLists(entries) };
+    this.#setBoards(listUnsavedBoards(keysByBoard, entries, this.#status.boards ?? [], formatTime(this.#startMs)));
     const message = "no pod uses it";
     this.#unusedPaths = new Map(
       Array.from(listSavedPaths(this.#schedule.spec, earlier))
@@ -252,65 +254,63 @@ export class BackupRun {
     return { parts: output, keys: result.keys };
   }
 
-  /** Yields the groups to save. Rereads each group's claims first, because the run may have begun hours ago. */
-  *#readGroupsToSave(): Iterable<Source[]> {
-    const { claims, volumes, pods, ties } = this.#context;
+  /** Saves the groups one by one, and then the boards' own claims, several boards at a time. */
+  async #saveGroups(session: RepositorySession, earlier: readonly Backup[], known: Entries) {
+    const { claims, volumes, pods, ties, nodes, clock } = this.#context;
     const volumeNamed = (name: string) => volumes.get(name);
     const objects = { claims: Array.from(claims.values()), volumeNamed, pods: Array.from(pods.values()), ties };
-    for (const planned of planSaveGroups(this.#schedule.spec, objects)) {
+    const planned = Map.groupBy(planSaveGroups(this.#schedule.spec, objects), ownBoardOfGroup);
+    const ownBoards = new Set(objects.claims.flatMap((claim) => ownBoardOf(claim) ?? []));
+    session.expectBoards(ownBoards);
+    const run = { schedule: this.#schedule, scope: this.#scope, owner: this.#owner, startMs: this.#startMs };
+    const saver = new GroupSaver({ ...run, session, nodes, earlier, known, ownBoards });
+    for (const group of this.#rereadGroups(planned.get(undefined))) {
+      if (saver.isDue(group))
+        await this.#reportStep(`saving ${group.map(({ key }) => describeClaimOrPath(key)).join(", ")}`);
+      await saver.save(group);
+    }
+    const boards = [...planned.keys()].filter((board) => board !== undefined);
+    const due = new Set(boards.filter((board) => planned.get(board)?.some((group) => saver.isDue(group))));
+    let doneCount = 0;
+    let reportedMs = Number.NEGATIVE_INFINITY;
+    await inParallel(boards, boardsAtOnceMax, async (board) => {
+      // Each report writes the whole status, which has every claim.
+      if (due.has(board) && clock.monotonicMs() - reportedMs >= reportGapMs) {
+        reportedMs = clock.monotonicMs();
+        await this.#reportStep(`saving the boards' own claims (${doneCount} of ${due.size} done)`);
+      }
+      for (const group of this.#rereadGroups(planned.get(board))) await saver.saveOwn(board, group);
+      if (due.has(board)) doneCount += 1;
+    });
+    const listKeys = (board: string) => (planned.get(board) ?? []).flat().map(({ key }) => key);
+    return { saver, keysByBoard: new Map(boards.map((board) => [board, listKeys(board)])) };
+  }
+
+  /** Rereads each group's claims just before it is saved, because the run may have begun hours ago. */
+  *#rereadGroups(groups: readonly (readonly Source[])[] = []): Iterable<Source[]> {
+    const { claims, volumes } = this.#context;
+    for (const planned of groups) {
       const present = planned.flatMap((source): Source[] => {
         if (source.type === "path") return [source];
         const claim = claims.get(source.key);
-        return claim === undefined ? [] : toClaimSources(claim, volumeNamed);
+        return claim === undefined ? [] : toClaimSources(claim, (name) => volumes.get(name));
       });
       yield* splitOffBoardless(present);
     }
   }
 
-  async #saveGroup(session: RepositorySession, group: readonly Source[], earlier: readonly Backup[], known: Entries) {
-    const { spec, metadata } = this.#schedule;
-    await this.#reportStep(`saving ${group.map(({ key }) => describeClaimOrPath(key)).join(", ")}`);
-    const members = group.map((source) => {
-      const last = findNewestBackup(earlier, source.key)?.saved;
-      // Fall back on the schedule's status, because the last backup may be unreadable at the moment.
-      const hadFiles = (last?.files ?? known.get(source.key)?.bytes ?? 0) > 0;
-      return {
-        source,
-        parent: last?.snapshot,
-        hadFiles,
-        labels: this.#snapshotLabels(buildClaimTags(this.#owner, source.key)),
-      };
-    });
-    // A retry saves the whole group or nothing. Otherwise it would pause pods hourly and crowd out older backups.
-    const failed = members.filter(({ source }) => isRetriableFailure(known.get(source.key)?.reason));
-    const needsAll = this.#scope === "rest" && failed.length < members.length;
-    const allowsEmptyPaths = metadata.annotations?.[copyEmptyAnnotation] === "true";
-    const parts = Array.from(
-      Map.groupBy(members, ({ source }) => source.board ?? ""),
-      ([board, own]): GroupSave => {
-        const node = this.#context.nodes.get(board);
-        const isOlderBoard = node !== undefined && isTooOldForGroupBackups(node);
-        const due = needsAll && isOlderBoard ? own.filter((member) => failed.includes(member)) : own;
-        return { spec, members: due, needsAll, isOlderBoard, allowsEmptyPaths };
-      },
-    );
-    return saveOnBoards(session, parts);
+  async #writeSupplement(session: RepositorySession, supplement: Supplement, timeMs: number): Promise<void> {
+    const labels = { ...this.#snapshotLabels(buildSupplementTags(this.#owner, supplement)), timeMs };
+    await session.runJob(session.repositoryBoard, { type: "saveState", labels });
   }
 
-  #buildStatusEntry(
-    outcome: SaveOutcome,
-    last: ClaimInBackup | undefined,
-    known: BackedUpSource | undefined,
-  ): BackedUpSource {
-    const { formerBackups } = known ?? {};
-    if (!(outcome instanceof BackupError))
-      return { time: formatTime(this.#startMs), bytes: outcome.saved.bytes, pausedMs: outcome.pausedMs, formerBackups };
-    const before = last && {
-      time: formatTime(last.backup.timeMs),
-      bytes: last.saved.bytes,
-      ...describePosition(last.backup.id, last.saved.position),
-    };
-    return { ...before, reason: outcome.reason, message: outcome.message, formerBackups };
+  /** A damaged repository is checked in each run, the others with the main one. */
+  async #checkBoards(session: RepositorySession, boards: BoardRepositories, isDue: boolean): Promise<void> {
+    const saved = [...session.openedBoards, ...listBoardsWithBackups(this.#found.filter(isOwnedBy(this.#owner)))];
+    const names = new Set([...(isDue ? saved : []), ...(this.#scope === "all" ? boards.damaged : [])]);
+    if (names.size === 0) return;
+    await this.#reportStep("checking the boards' repositories");
+    await boards.check([...names]);
   }
 
   async #checkRepository(session: RepositorySession): Promise<void> {
@@ -323,7 +323,7 @@ export class BackupRun {
     this.#status = { ...this.#status, lastCheckTime: formatTime(this.#startMs) };
   }
 
-  async #removeOldBackups(session: RepositorySession): Promise<void> {
+  async #removeOldBackups(session: RepositorySession, boards: BoardRepositories): Promise<void> {
     const { claims, clock, timeZone } = this.#context;
     const waiting = Array.from(claims.values()).flatMap((claim) => {
       const request = readRestoreRequest(claim);
@@ -342,18 +342,64 @@ export class BackupRun {
     const own = parseBackups(present.snapshots).filter(isOwnedBy(this.#owner));
     const nowMs = epochMs(clock.now());
     this.#clockWarning = describeSuspectTimes(own, nowMs);
-    const snapshots = snapshotsToForget(present, {
+    const removal = planRemoval(present, {
       owner: this.#owner,
       keep: this.#schedule.spec.keep,
       claims: this.#listSelectedKeys(own),
       pinned: this.#pinOldDataBackups(own),
       awaited: waiting,
+      damagedBoards: boards.damaged,
       nowMs,
       timeZone,
     });
-    if (snapshots.length === 0) return;
+    const left = await this.#removeFromMain(session, present, removal);
+    await this.#removeFromBoards(session, boards, present, left);
+  }
+
+  /** Returns the snapshots that are left. */
+  async #removeFromMain(session: RepositorySession, present: SnapshotList, removal: Removal): Promise<SnapshotList> {
+    const snapshots = [...removal.snapshots];
+    if (snapshots.length + removal.shortened.length === 0) return present;
     await this.#reportStep("removing old backups");
-    await session.runOnRepositoryBoard({ type: "forget", snapshots });
+    for (const { timeMs, replaces, ...supplement } of removal.shortened) {
+      const failure = await catchBackupError(() => this.#writeSupplement(session, supplement, timeMs));
+      // On a full disk the longer supplement stays for now, so that the rest can free space.
+      if (failure === undefined) snapshots.push(...replaces);
+      else if (failure.reason !== "DiskFull") throw failure;
+    }
+    if (snapshots.length > 0) await session.runOnRepositoryBoard({ type: "forget", snapshots });
+    return present.snapshots.some(parseSupplement) ? session.list(listMsMax) : present;
+  }
+
+  /** A board's snapshot goes only after the main repository has stopped listing it, so every listed one exists. */
+  async #removeFromBoards(
+    session: RepositorySession,
+    boards: BoardRepositories,
+    before: SnapshotList,
+    after: SnapshotList,
+  ) {
+    const unreadable = describeUnreadableSnapshots(after);
+    if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
+    const listByBoard = ({ snapshots }: SnapshotList) => {
+      const own = snapshots.filter(({ tags }) => tags?.includes(supplementTag(this.#owner)));
+      const saved = own.flatMap((snapshot) => parseSupplement(snapshot)?.claims ?? []);
+      const byBoard = Map.groupBy(saved, ({ board = "" }) => board);
+      return new Map(Array.from(byBoard, ([board, same]) => [board, new Set(same.map(({ snapshot }) => snapshot))]));
+    };
+    const listed = listByBoard(before);
+    const needed = listByBoard(after);
+    const isWhole = this.#scope === "all";
+    const changed = [...listed.keys()].filter(
+      (board) => isWhole || listed.get(board)?.size !== needed.get(board)?.size,
+    );
+    const names = new Set([...session.openedBoards, ...changed, ...(isWhole ? boards.troubled : [])]);
+    if (names.size === 0) return;
+    await this.#reportStep("removing the boards' old backups");
+    await boards.removeOthers(this.#owner, new Map([...names].map((board) => [board, needed.get(board) ?? new Set()])));
+  }
+
+  #setBoards(boards: BackedUpBoard[]): void {
+    this.#status = { ...this.#status, boards: boards.length === 0 ? undefined : boards };
   }
 
   /** Returns the IDs of backups that are kept for a claim's or path's former data, and records them in the status. */
@@ -401,21 +447,6 @@ export class BackupRun {
   }
 }
 
-async function catchBackupError(work: () => Promise<unknown>): Promise<BackupError | undefined> {
-  try {
-    await work();
-    return undefined;
-  } catch (thrown) {
-    if (thrown instanceof BackupError) return thrown;
-    throw thrown;
-  }
-}
-
-/** The fields by which advice compares a claim's backup with its other data. A path has no position. */
-function describePosition(backup: string, position: string | undefined) {
-  return position === undefined ? {} : { backup, position };
-}
-
 function noBackupError({ reason, message }: BackupError): BackupError {
   return new BackupError(reason, `no backup is made, not even of claims: ${message}`);
 }
@@ -437,8 +468,8 @@ function pruneFailedError({ message }: BackupError): BackupError {
   return new BackupError(notPrunedReason, `the backup was made, but old ones were not removed: ${message}`);
 }
 
-function findNewestBackup(own: readonly Backup[], key: string): ClaimInBackup | undefined {
-  return findLastClaimBackup(own, own[0]?.id ?? "", key);
+function listBoardsWithBackups(backups: readonly Pick<Backup, "claims">[]): Set<string> {
+  return new Set(backups.flatMap(({ claims }) => claims.flatMap(({ board }) => board ?? [])));
 }
 
 function savedClaimKeys(backups: readonly Backup[]): string[] {

@@ -5,6 +5,7 @@ import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume
 import { findCondition } from "../../../api/meta/condition.ts";
 import { parseTime } from "../../../api/meta/time.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
+import { formatBoardNames } from "../../../lib/board-names.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
 import {
   type BackupSchedule,
@@ -65,6 +66,56 @@ export function findOlderBackupsProblem({ kind, metadata: { name }, status }: Ba
   if (advice === undefined) return undefined;
   const title = `The schedule ${name} has found older data in the backups of another fleet`;
   return { severity: "warning", title, advice, kind, name, since };
+}
+
+/** A shop that is closed for a weekend misses three nights, and is back before this time is over. */
+const missedMsMax = 3 * 86_400_000;
+
+/** Finds the boards whose own claims have not been saved for long. `recheckMs` is the time until the next one joins them. */
+export function findUnsavedBoardsProblem(
+  { kind, metadata: { name }, spec, status: { boards = [] } }: BackupSchedule,
+  nowMs: number,
+): { trouble?: Trouble; recheckMs?: number } {
+  const missed = boards
+    .flatMap((board) => (board.since === undefined || spec.suspend === true ? [] : board))
+    .map((board) => ({ ...board, leftMs: (parseTime(board.since ?? "") ?? nowMs) + missedMsMax - nowMs }))
+    .sort((one, other) => one.leftMs - other.leftMs);
+  const next = missed.find(({ leftMs }) => leftMs > 0);
+  const recheck = next && { recheckMs: next.leftMs };
+  const overdue = missed.filter(({ leftMs }) => leftMs <= 0);
+  const [first] = overdue;
+  if (first === undefined) return { ...recheck };
+  const names = formatBoardNames(
+    overdue.map((board) => board.name),
+    5,
+  );
+  const last = first.time === undefined ? "has no backup" : `was last saved at ${first.time}`;
+  const trouble: Trouble = {
+    severity: "warning",
+    title: `The schedule ${name} has not saved the own claims of ${names} for days`,
+    advice: `${first.name} ${last} (${first.reason}): bring these boards back, or remove them. \`bramble describe backupschedule ${name}\` lists them`,
+    kind,
+    name,
+    since: first.since,
+  };
+  return { trouble, ...recheck };
+}
+
+export function findBoardRepositoryProblem({ kind, metadata: { name }, status }: BackupSchedule): Trouble | undefined {
+  const troubled = status.boards?.filter(({ repositoryProblem }) => repositoryProblem !== undefined) ?? [];
+  const advice = troubled[0]?.repositoryProblem;
+  if (advice === undefined) return undefined;
+  const names = formatBoardNames(
+    troubled.map((board) => board.name),
+    5,
+  );
+  return {
+    severity: "warning",
+    title: `The schedule ${name} has a problem with the backups of ${names}`,
+    advice,
+    kind,
+    name,
+  };
 }
 
 /** Lists the boards that the last run could not reach. The list is empty if anything failed for another reason. */

@@ -17,8 +17,10 @@ import { findUnfinishedRestore } from "../contract/restoring.ts";
 import {
   awaitsPerson,
   findBackupProblem,
+  findBoardRepositoryProblem,
   findOlderBackupsProblem,
   findSearchProblem,
+  findUnsavedBoardsProblem,
   listAwaitedBoards,
 } from "./backup-troubles.ts";
 
@@ -73,6 +75,10 @@ export function backupsTelemetry<T extends ApiObject>(
         if (trouble !== undefined && !isCatchingUp) found.add(id, { ...trouble, causedBy });
         found.scheduleRecheck(recheckMs);
         found.add(`older.${schedule.metadata.name}`, findOlderBackupsProblem(schedule));
+        const unsaved = findUnsavedBoardsProblem(schedule, nowMs);
+        found.add(`unsaved.${schedule.metadata.name}`, unsaved.trouble);
+        found.scheduleRecheck(unsaved.recheckMs);
+        found.add(`repositories.${schedule.metadata.name}`, findBoardRepositoryProblem(schedule));
       }
     },
   };

@@ -26,7 +26,8 @@ export function findBackupsOfFormerData(
   key: string,
   claim: PersistentVolumeClaim | undefined,
 ): Backup[] {
-  const history = own.filter((backup) => findSavedClaim(backup, key) !== undefined);
+  // The backups of a folder that the claim has taken over are not former data: the claim goes on with it.
+  const history = own.filter((backup) => findSavedClaim(backup, key)?.claim === key);
   const [newest] = history;
   const present = claim === undefined ? newest && findSavedClaim(newest, key)?.origin : claimDataId(claim);
   const { annotations, creationTimestamp } = claim?.metadata ?? {};

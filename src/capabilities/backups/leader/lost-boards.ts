@@ -9,6 +9,7 @@ import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { formatTime } from "../../../api/meta/time.ts";
+import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { objectKey } from "../../../client/object-cache.ts";
@@ -32,6 +33,7 @@ import {
 } from "../contract/backup-schedule.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import { beginSearch, type FirstSearchReason } from "../contract/data-search.ts";
+import { claimKeyOfFormerFolder } from "../contract/former-folder-keys.ts";
 import { parsePathKey, pathKey } from "../contract/path-key.ts";
 import { describeNewerBackup } from "../contract/restore/newer-backup.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
@@ -75,6 +77,8 @@ export interface FleetChanges {
   readonly lostBoards: readonly string[];
   /** `<namespace>/<name>` of the claims that wait for their data. */
   readonly waiting: readonly string[];
+  /** For each of those that belongs to a board: that board. It waits for a board of this name. */
+  readonly ownBoards: ReadonlyMap<string, string | undefined>;
   /** The claims of lost boards that have a copy on a kept board. These claims keep their volumes. */
   readonly copied: readonly string[];
   /** True if claims wait for the reports of boards. */
@@ -105,10 +109,10 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
   const pods = objects.pods.filter((pod) => isLost(pod.spec.nodeName) && !isPodFinished(pod));
   // Whether no controller would recreate the pod after its deletion.
   const isUnmanagedPod = (pod: Pod) => controllerOf(pod) === undefined && !isMirrorPod(pod) && !isTerminating(pod);
-  const claimsBoundTo = (volumes: readonly PersistentVolume[]) =>
-    objects.claims.filter(
-      (claim) => volumeOfClaim(claim, (name) => volumes.find(({ metadata }) => metadata.name === name)) !== undefined,
-    );
+  const claimsBoundTo = (volumes: readonly PersistentVolume[]) => {
+    const named = new Map(volumes.map((volume) => [volume.metadata.name, volume]));
+    return objects.claims.filter((claim) => volumeOfClaim(claim, (name) => named.get(name)) !== undefined);
+  };
   const stranded = objects.volumes.filter(({ metadata }) => isLost(metadata.labels?.[boardLabel]));
   // A volume stays for its copy on a kept board. Whether that is newer than the backup shows when the board reports.
   const isCopied = (volume: PersistentVolume) =>
@@ -125,7 +129,10 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
   const heirOf = lost?.metadata.name;
   const own = buildOwnNode(lost, fleet);
   const schedule = objects.schedules.find(({ metadata }) => metadata.name === backup.schedule);
-  const paths = listPathsInBackups(fleet).filter(({ board }) => isLost(board));
+  // A folder that a claim has taken over comes back through that claim. Its own backups are older.
+  const claimKeys = new Set(objects.claims.map(objectKey));
+  const isTakenOver = (place: BoardPath) => claimKeys.has(claimKeyOfFormerFolder(pathKey(place)) ?? "");
+  const paths = listPathsInBackups(fleet).filter((place) => isLost(place.board) && !isTakenOver(place));
   const requestFor = (claim: PersistentVolumeClaim) => buildRequest(claim, objects.volumes, fleet);
   // Without a backup, nothing is decided for a copied claim: it stays as that of any lost board.
   const copiedAndSaved = copied.filter((claim) => findLastGroupBackup(fleet.backups, backup.id, objectKey(claim)));
@@ -156,6 +163,7 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
     ],
     lostBoards: nodes.map(({ metadata }) => metadata.name),
     waiting: waiting.map(objectKey),
+    ownBoards: new Map(waiting.map((claim) => [objectKey(claim), ownBoardOf(claim)])),
     copied: copied.map(objectKey),
     isSearching: search !== undefined,
     byHand: claimsBoundTo(byHand).map(objectKey),
@@ -172,7 +180,7 @@ export function planLostBoardRemoval(objects: RestoredObjects, fleet: NewFleet):
       return (chosen && describeNewerBackup(listBackupsUpTo(fleet.backups, backup.id), chosen, [key])) ?? [];
     }),
     missingClaims: listClaimsSavedAfterState(fleet.backups, backup).filter(
-      (key) => parsePathKey(key) === undefined && !objects.claims.some((claim) => objectKey(claim) === key),
+      (key) => parsePathKey(key) === undefined && !claimKeys.has(key),
     ),
   };
 }

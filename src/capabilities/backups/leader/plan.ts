@@ -6,8 +6,11 @@ import {
   backedUpCondition,
   backupNowAnnotation,
   exposedReason,
+  meteredReason,
   nextScheduledMs,
+  offlineReason,
   readableCondition,
+  removedReason,
 } from "../contract/backup-schedule.ts";
 
 /** Reasons of `BackedUp`: a backup was made, but some claims are not in it, or old backups were not removed. */
@@ -18,6 +21,7 @@ export const notPrunedReason = "NotPruned";
 export const restoringReason = "Restoring";
 export const byHandReason = "CreatedByHand";
 export const notCreatedReason = "NotCreatedYet";
+const harmlessReasons = [restoringReason, byHandReason, notCreatedReason, offlineReason, meteredReason, removedReason];
 
 /** What a run covers: `all`, or only the `rest` that the last run did not finish. */
 export type Scope = "all" | "rest";
@@ -30,6 +34,7 @@ export interface Failures {
 const minuteMs = 60_000;
 const hourMs = 3_600_000;
 const dayMs = 86_400_000;
+const catchUpGapMsMax = 15 * minuteMs;
 
 /**
  * Decides which run is due, if any. `failures` counts failed runs since the last change that might fix them. `rekey`
@@ -59,6 +64,24 @@ export function planRun(
   return sources.some(({ reason }) => isRetriableFailure(reason)) ? "rest" : undefined;
 }
 
+/**
+ * Whether a board that the last run has missed is back. `earlier` counts such runs since the last complete one: the gaps
+ * between them grow, so that boards which return one by one share a backup.
+ */
+export function isCatchUpDue(
+  { spec, status }: BackupSchedule,
+  isConnected: (board: string) => boolean,
+  earlier: Failures | undefined,
+  nowMs: number,
+): boolean {
+  const gapMs = earlier === undefined ? 0 : Math.min(2 ** (earlier.count - 1) * minuteMs, catchUpGapMsMax);
+  if (spec.suspend === true || Math.abs(nowMs - (earlier?.lastMs ?? 0)) < gapMs) return false;
+  // A run that has failed as a whole is repeated as a whole. A catch-up would hide that failure.
+  const { status: isSaved, reason = "" } = findCondition(status.conditions, backedUpCondition) ?? {};
+  if (isSaved !== "True" && ![claimsFailedReason, notPrunedReason, exposedReason].includes(reason)) return false;
+  return status.boards?.some(({ name, reason }) => reason === offlineReason && isConnected(name)) === true;
+}
+
 /** Whether the schedule itself calls for a backup now, whatever else may have started the run. */
 export function isDueByClock(schedule: BackupSchedule, nowMs: number, timeZone: TimeZone): boolean {
   if (schedule.spec.suspend === true) return false;
@@ -71,7 +94,7 @@ function isDueSince({ spec }: BackupSchedule, sinceMs: number, nowMs: number, ti
 }
 
 export function isFailure(reason: string | undefined): boolean {
-  return reason !== undefined && ![restoringReason, byHandReason, notCreatedReason].includes(reason);
+  return reason !== undefined && !harmlessReasons.includes(reason);
 }
 
 /** Whether to retry before the next regular run. Not after `PauseTooLong`: each retry would pause the pods. */

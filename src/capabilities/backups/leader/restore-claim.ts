@@ -20,6 +20,8 @@ import { RepositorySession } from "./repository-session.ts";
 export interface ClaimRestore extends RestoreRequest {
   /** `<namespace>/<name>`. A claim only gets data that was saved in its own namespace. */
   readonly claim: string;
+  /** Set for a board's own claim. */
+  readonly ownBoard: string | undefined;
   readonly volume: PersistentVolume;
   /** The number in the name of the former data. */
   readonly aside: number;
@@ -64,6 +66,8 @@ async function runClaimRestore(
   const path = spec.local?.path;
   if (board === undefined || path === undefined)
     throw backupMissingError("its volume was created by hand, and cannot be restored");
+  if (order.ownBoard !== undefined && (order.ownBoard !== board || order.source !== undefined))
+    throw backupMissingError(`it belongs to ${order.ownBoard}, so it gets only its own data, and only on that board`);
   const schedule = await client.find(backupScheduleResource, { name: order.schedule }, signal);
   if (schedule === undefined) throw backupMissingError(`there is no BackupSchedule ${order.schedule}: create it`);
   using session = await RepositorySession.open(client, ports, schedule, signal);
@@ -104,7 +108,8 @@ async function runClaimRestore(
     keepsNewer: order.unlessNewer !== undefined,
     asksFirst: allow !== undefined,
   } as const;
-  const { hadData, isKept } = await session.runJob(board, job, allow);
+  using own = found.saved.board === undefined ? undefined : await session.ofBoard(found.saved.board);
+  const { hadData, isKept } = await (own ?? session).runJob(board, job, allow);
   if (isKept === true)
     return `its volume on ${board} keeps its own data, which is not known to be older than the backup`;
   const text = `its volume on ${board} has the data of ${formatTime(found.backup.timeMs)}, from the backup ${found.backup.id}`;

@@ -5,6 +5,7 @@ import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
+import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../../client/controller.ts";
@@ -50,7 +51,12 @@ export function claimRestoreController(context: ControllerContext, ports: ClaimR
       const owner = readHold(claim)?.owner;
       const aside = owner?.aside ?? timestampNumber(epochMs(context.clock.now()));
       const allow = owner?.claims === undefined ? undefined : () => noteAllowed(claim, aside, ended);
-      return restoreClaim(client, ports, { ...request, claim: key, volume, aside, allow }, ended);
+      return restoreClaim(
+        client,
+        ports,
+        { ...request, claim: key, ownBoard: ownBoardOf(claim), volume, aside, allow },
+        ended,
+      );
     });
     if (outcome === undefined) return done;
     const { message, failure } = outcome;

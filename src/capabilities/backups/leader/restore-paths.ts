@@ -82,7 +82,10 @@ async function runPathRestore(
     const root = findBackupRoot(spec, { board: to, path }) ?? findBackupRoot(spec, { board, path }) ?? "/";
     return { path, root, snapshot: saved.snapshot, bytes: saved.bytes, isUsed };
   });
-  const { asides } = await session.runJob(to, {
+  // In one backup, all paths of a board are in the same repository.
+  const savedIn = backup && findSavedClaim(backup, pathKey({ board, path: order.paths[0] ?? "" }))?.board;
+  using own = savedIn === undefined ? undefined : await session.ofBoard(savedIn);
+  const { asides } = await (own ?? session).runJob(to, {
     type: "restorePaths",
     paths,
     createsParents: order.createsParents,

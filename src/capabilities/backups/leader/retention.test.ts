@@ -6,7 +6,7 @@ import {
   type ResticSnapshot,
   shortId,
 } from "../contract/backup-catalogue.ts";
-import { type Retention, snapshotsToForget } from "./retention.ts";
+import { planRemoval, type Retention } from "./retention.ts";
 
 const owner = { fleet: "home", authority: "ca", schedule: "nightly" };
 const idOf = (day: string, kind: "a" | "c") => `${kind}${day.replaceAll(/\D/g, "").slice(-7).padStart(7, "0")}`;
@@ -35,7 +35,7 @@ function backupsToKeep(
     nowMs: Date.UTC(2026, 5, 1),
     timeZone: () => 0,
   };
-  const forgotten = snapshotsToForget(
+  const { snapshots: forgotten } = planRemoval(
     { snapshots: days.flatMap((day) => backupAt(day, owner, repeating.includes(day) ? 1 : undefined)), unreadable: [] },
     { ...usual, ...retention },
   );
@@ -92,8 +92,8 @@ it("removes first passes, and nothing of other programs, schedules, or an earlie
     nowMs: Date.UTC(2026, 5, 1),
     timeZone: () => 0,
   };
-  expect(snapshotsToForget({ snapshots, unreadable: [] }, retention)).toEqual([shortId(firstPass?.id ?? "")]);
+  expect(planRemoval({ snapshots, unreadable: [] }, retention).snapshots).toEqual([shortId(firstPass?.id ?? "")]);
   // The state of that run may be the unreadable snapshot, or one that a board of 0.6.0 has left out.
-  expect(snapshotsToForget({ snapshots, unreadable: ["0000000a"] }, retention)).toEqual([]);
-  expect(snapshotsToForget({ snapshots }, retention)).toEqual([]);
+  expect(planRemoval({ snapshots, unreadable: ["0000000a"] }, retention).snapshots).toEqual([]);
+  expect(planRemoval({ snapshots }, retention).snapshots).toEqual([]);
 });

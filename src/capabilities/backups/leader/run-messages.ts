@@ -1,8 +1,10 @@
 /** The messages about claims and paths in a schedule's condition. Pure. */
 
 import { BackupError } from "../contract/backup-jobs.ts";
+import { type BackedUpBoard, meteredReason, offlineReason, removedReason } from "../contract/backup-schedule.ts";
 import { parsePathKey } from "../contract/path-key.ts";
 import { describeClaimOrPath, type Entries } from "../contract/source-entries.ts";
+import { describeUnsavedBoards } from "./own-boards.ts";
 import { claimsFailedReason, isFailure } from "./plan.ts";
 
 export function summarizeSaveFailures(entries: Entries): BackupError | undefined {
@@ -17,13 +19,15 @@ export function describeApart(cause: string): string {
   return `its backup is not from one moment with the rest of its application, because ${cause}`;
 }
 
-export function describeSuccessfulRun(entries: Entries): string {
-  const left = Array.from(entries).filter(([, { reason }]) => reason !== undefined);
+export function describeSuccessfulRun(entries: Entries, boards: readonly BackedUpBoard[]): string {
+  const ofBoards = [offlineReason, meteredReason, removedReason];
+  const left = Array.from(entries).filter(([, { reason }]) => reason !== undefined && !ofBoards.includes(reason));
   const saved = Array.from(entries).filter(([, { reason }]) => reason === undefined);
   const paths = saved.filter(([key]) => parsePathKey(key) !== undefined).length;
   const claims = formatCount(saved.length - paths, "claim");
   const parts = [
     `the fleet's state${paths === 0 ? ` and ${claims}` : `, ${claims} and ${formatCount(paths, "path")}`} are saved`,
+    ...describeUnsavedBoards(boards),
   ];
   const [first] = left;
   if (first !== undefined)

@@ -22,8 +22,8 @@ import { type ClaimSource, namespacedClaimName, type PathSource, type Source } f
 
 export interface SourceSave {
   readonly source: Source;
-  /** The newest snapshot of this claim or path. */
-  readonly parent: string | undefined;
+  /** The newest backup of this claim or path. */
+  readonly parent: SavedClaim | undefined;
   /** The newest backup of this claim or path has files. */
   readonly hadFiles: boolean;
   readonly labels: SnapshotLabels;
@@ -38,6 +38,8 @@ export interface GroupSave {
   readonly isOlderBoard: boolean;
   /** True if empty paths may be saved. The schedule's `copyEmptyAnnotation` sets it: paths have no annotations. */
   readonly allowsEmptyPaths: boolean;
+  /** The board saves into its own repository. */
+  readonly hasOwnRepository: boolean;
   /** Set if other boards save the rest of the group in the same pause. */
   readonly meet?: Meet;
 }
@@ -74,7 +76,15 @@ export async function saveGroup(session: RepositorySession, order: GroupSave): P
       const { snapshot, files, bytes, position } = outcome;
       const origin = source.type === "claim" ? claimDataId(source.claim) : outcome.origin;
       outcomes.set(source.key, {
-        saved: { claim: source.key, snapshot, files, bytes, origin, position },
+        saved: {
+          claim: source.key,
+          snapshot,
+          files,
+          bytes,
+          origin,
+          position,
+          ...(order.hasOwnRepository && { board }),
+        },
         pausedMs: result.pausedMs,
         hasMet: result.hasMet === true,
       });
@@ -85,14 +95,21 @@ export async function saveGroup(session: RepositorySession, order: GroupSave): P
 
 /** Runs the save job on a board. A single claim uses `saveClaim`, which every release supports. */
 async function runSaveJob(
-  session: RepositorySession,
+  main: RepositorySession,
   board: string,
-  members: GroupMember[],
-  { spec, needsAll, meet, isOlderBoard }: GroupSave,
+  wanted: GroupMember[],
+  { spec, needsAll, meet, isOlderBoard, hasOwnRepository }: GroupSave,
 ): Promise<JobResult<"saveGroup">> {
   const pauseMsMax = spec.maxPauseSeconds * 1_000;
-  const [first] = members;
   try {
+    const present = hasOwnRepository ? await main.openBoard(board) : undefined;
+    using own = hasOwnRepository ? await main.ofBoard(board) : undefined;
+    const session = own ?? main;
+    // restic refuses a parent that is missing, as in a repository that was deleted.
+    const members = wanted.map((each) =>
+      present?.has(each.parent ?? "") === false ? { ...each, parent: null } : each,
+    );
+    const [first] = members;
     if (meet !== undefined && !isOlderBoard)
       return await session.runJob(board, { type: "saveGroup", members, needsAll, pauseMsMax, isJoint: true }, meet);
     if (members.length > 1 || first?.type !== "claim")
@@ -102,7 +119,7 @@ async function runSaveJob(
   } catch (thrown) {
     if (!(thrown instanceof BackupError)) throw thrown;
     const { reason, message } = thrown;
-    return { members: members.map(() => ({ type: "failed", reason, message })), pausedMs: 0 };
+    return { members: wanted.map(() => ({ type: "failed", reason, message })), pausedMs: 0 };
   }
 }
 
@@ -111,7 +128,9 @@ function toGroupMember({ source, parent, hadFiles, labels }: SourceSave, order: 
   if (target instanceof BackupError) return target;
   const isEmptyAllowed =
     source.type === "claim" ? getCopySettings(source.claim, undefined).mayBeEmpty : order.allowsEmptyPaths;
-  return { ...target, labels, parent: parent ?? null, mayBeEmpty: !hadFiles || isEmptyAllowed };
+  const isInSameRepository = parent?.board === (order.hasOwnRepository ? source.board : undefined);
+  const snapshot = isInSameRepository ? parent?.snapshot : undefined;
+  return { ...target, labels, parent: snapshot ?? null, mayBeEmpty: !hadFiles || isEmptyAllowed };
 }
 
 function claimJobFields(source: ClaimSource) {

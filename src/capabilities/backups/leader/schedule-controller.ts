@@ -29,7 +29,7 @@ import {
 import { isSearching } from "../contract/data-search.ts";
 import { Cancellations } from "./cancellations.ts";
 import { withOlderBackupsCondition } from "./older-backups-condition.ts";
-import { backupStaleAtMs, type Failures, planRun, type Scope } from "./plan.ts";
+import { backupStaleAtMs, type Failures, isCatchUpDue, planRun, type Scope } from "./plan.ts";
 import type { BackupPorts, FindExposure } from "./ports.ts";
 
 type Status = BackupSchedule["status"];
@@ -61,6 +61,7 @@ export function backupScheduleController<T extends ApiObject>(
   const secrets = informers.for(secretResource);
   const recorder = new EventRecorder(context, "backup-controller");
   const failures = new Map<string, Failures>();
+  const catchUps = new Map<string, Failures>();
   const runs = new Cancellations();
   const ledSinceMs = clock.monotonicMs();
   const scheduleTimeZone = ({ spec }: BackupSchedule) => ports.timeZones(spec.timeZone ?? "UTC");
@@ -95,7 +96,13 @@ export function backupScheduleController<T extends ApiObject>(
     if (isEarly && Array.from(claims.cache.values()).some(isSearching)) return undefined;
     const lacksState = findCondition(status.conditions, backedUpCondition)?.reason === exposedReason;
     if (lacksState && spec.suspend !== true && findExposure(schedule, secrets.cache) === undefined) return "all";
-    return planRun(schedule, failures.get(metadata.name), nowMs, scheduleTimeZone(schedule), ports.rekey);
+    const scope = planRun(schedule, failures.get(metadata.name), nowMs, scheduleTimeZone(schedule), ports.rekey);
+    return scope ?? (isCatchUpDue(schedule, isConnected, catchUps.get(metadata.name), nowMs) ? "rest" : undefined);
+  }
+
+  function isConnected(board: string): boolean {
+    const node = nodes.cache.get(board);
+    return node !== undefined && isNodeReady(node);
   }
 
   async function runBackup(schedule: BackupSchedule, scope: Scope, nowMs: number, signal: AbortSignal): Promise<void> {
@@ -123,6 +130,8 @@ export function backupScheduleController<T extends ApiObject>(
     };
     // Counts the run as failed in advance, so that a fix made during the run can clear the count.
     failures.set(name, { count: (failures.get(name)?.count ?? 0) + 1, lastMs: nowMs });
+    if (scope === "all") catchUps.delete(name);
+    else catchUps.set(name, { count: (catchUps.get(name)?.count ?? 0) + 1, lastMs: nowMs });
     const status = await new BackupRun(runContext, schedule, scope, nowMs).run();
     await report({ ...status, observedGeneration: generation, request: annotations?.[backupNowAnnotation] });
     const { status: isSaved, reason = "", message = "" } = findCondition(status.conditions, backedUpCondition) ?? {};
@@ -169,6 +178,7 @@ export function backupScheduleController<T extends ApiObject>(
         }
         runs.cancel(key);
         failures.delete(key);
+        catchUps.delete(key);
         return [key];
       }),
       watch(secrets, ({ object: { metadata } }) =>

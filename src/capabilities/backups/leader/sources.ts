@@ -5,6 +5,7 @@ import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { claimsOfPod } from "../../../api/pod-claims.ts";
 import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
+import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { objectKey } from "../../../client/object-cache.ts";
@@ -47,18 +48,39 @@ export interface FleetObjects {
 export function planSaveGroups(spec: BackupScheduleSpec, objects: FleetObjects): Source[][] {
   const { pods, ties } = objects;
   const [claims, paths] = selectClaimsAndPaths(spec, objects);
-  let groups: Source[][] = [...splitIntoClaimGroups(claims, namespacedClaimName, ties), ...paths.map((path) => [path])];
+  const groups = new Set<Source[]>([
+    ...splitIntoClaimGroups(claims, namespacedClaimName, ties),
+    ...paths.map((path) => [path]),
+  ]);
+  const groupOfKey = new Map<string, Source[]>();
+  const index = (group: Source[]) => {
+    for (const key of group.flatMap(sourceKeys)) groupOfKey.set(key, group);
+  };
+  for (const group of groups) index(group);
   // Merge each host path's group with the groups of the other data that its pods use.
   for (const pod of paths.length === 0 ? [] : pods) {
     const uses = listDataKeys(pod);
-    const used = groups.filter((group) => group.some((source) => sourceKeys(source).some((name) => uses.has(name))));
-    if (used.length > 1) groups = [...groups.filter((group) => !used.includes(group)), used.flat()];
+    const used = new Set([...uses].map((key) => groupOfKey.get(key)).filter((group) => group !== undefined));
+    if (used.size < 2) continue;
+    const merged = [...used].flat();
+    for (const group of used) groups.delete(group);
+    groups.add(merged);
+    index(merged);
   }
   const groupSortKey = ([first]: readonly Source[]) => `${first?.board ?? ""} ${first?.key}`;
-  return groups
+  return [...groups]
+    .flatMap(splitOffOwnBoards)
     .flatMap(splitOffBoardless)
     .map((group) => group.toSorted((one, other) => (one.key < other.key ? -1 : 1)))
     .sort((one, other) => (groupSortKey(one) < groupSortKey(other) ? -1 : 1));
+}
+
+/** A board's own claims, with its paths, wait for no other board, even if their pods also use a claim that all share. */
+function splitOffOwnBoards(group: readonly Source[]): Source[][] {
+  const own = new Set(group.flatMap((source) => (source.type === "claim" ? (ownBoardOf(source.claim) ?? []) : [])));
+  const boardOf = (source: Source) =>
+    source.type === "claim" ? ownBoardOf(source.claim) : own.has(source.board) ? source.board : undefined;
+  return Array.from(Map.groupBy(group, boardOf).values());
 }
 
 /** Claims without a board cannot be saved, and must not hold the others back. */

@@ -6,8 +6,10 @@ import { byteText } from "../../../lib/byte-text.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { isWithin } from "../../../lib/is-within.ts";
 import type { FolderOutcome } from "../cli/backup-actions.ts";
+import { toBoardRepository } from "../contract/backup-jobs.ts";
 import type { SavedFolder } from "../leader/heir-board.ts";
 import { timestampNumber } from "../leader/restore-claim.ts";
+import { deriveBoardPasswords } from "./restic/board-passwords.ts";
 import {
   type FoundPath,
   inspectPath,
@@ -17,7 +19,7 @@ import {
 } from "./restic/board-paths.ts";
 import { fetchVolume } from "./restic/fetch-volume.ts";
 import { isOnSystemDisk } from "./restic/repository-disk.ts";
-import type { Restic } from "./restic/restic.ts";
+import { Restic } from "./restic/restic.ts";
 
 export interface FolderRestore {
   readonly dataDir: string;
@@ -63,11 +65,17 @@ async function restoreFolder(restic: Restic, folder: SavedFolder, restore: Folde
   restore.progress(`restoring the folder ${path}`);
   await mkdir(place, 0o700);
   try {
-    const fetched = await fetchVolume(restic, saved.snapshot, place, { mayBeFile: true });
+    await using own = saved.board === undefined ? undefined : await openOfBoard(restic, saved.board, restore.signal);
+    const fetched = await fetchVolume(own ?? restic, saved.snapshot, place, { mayBeFile: true });
     return { aside: await replacePath(found, fetched, timestampNumber(Date.now())) };
   } finally {
     await removeStagingDirectory(found);
   }
+}
+
+async function openOfBoard(main: Restic, board: string, signal: AbortSignal): Promise<Restic> {
+  const [password = ""] = await deriveBoardPasswords(main, [board]);
+  return Restic.open(toBoardRepository(main.repository, board, password), "command", signal);
 }
 
 async function hasContent(found: FoundPath): Promise<boolean> {

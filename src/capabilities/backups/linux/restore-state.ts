@@ -86,7 +86,12 @@ export async function restoreState(
   });
   assert(changes !== undefined, "a restored state has been amended");
   const { lostBoards, waiting, copied, byHand, paths, folders, heirOf, labels, isSearching, newerBackups } = changes;
-  const claims = waiting.map((claim) => ({ claim, timeMs: findLastGroupBackup(backups, backup.id, claim)?.timeMs }));
+  const { ownBoards } = changes;
+  const claims = waiting.map((claim) => ({
+    claim,
+    timeMs: findLastGroupBackup(backups, backup.id, claim)?.timeMs,
+    board: ownBoards.get(claim),
+  }));
   const theft = hasStateFromBeforeTheft(backups, backup)
     ? { original: findLastBackupWithOwnState(backups, backup.id)?.id, missingClaims: changes.missingClaims }
     : undefined;

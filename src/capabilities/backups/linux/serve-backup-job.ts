@@ -21,6 +21,7 @@ import {
 } from "../contract/backup-jobs.ts";
 import { restorePaths, saveGroup } from "./backup-groups.ts";
 import { restoreClaim, saveClaim } from "./backup-volumes.ts";
+import { deriveBoardPasswords } from "./restic/board-passwords.ts";
 import { fetchState, saveState } from "./restic/fleet-state.ts";
 import { requireRepositoryDisk } from "./restic/repository-disk.ts";
 import { checkRepository, forgetSnapshots, listSnapshots, openRepository } from "./restic/repository-work.ts";
@@ -141,6 +142,8 @@ async function executeJob(
     case "check":
       await checkRepository(restic, job.readsAll);
       return {};
+    case "derivePasswords":
+      return { passwords: await deriveBoardPasswords(restic, job.boards) };
     default:
       return unreachable(job);
   }

@@ -7,6 +7,7 @@ import {
   persistentVolumeClaimResource,
 } from "../../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
+import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import {
   annotate,
   askEveryMs,
@@ -71,7 +72,7 @@ export async function restoreClaimsTogether(
   }
   if (restore !== undefined) await session.io.interruptible(restore);
   for (const { claim, to } of all) {
-    if (flags.to !== undefined && to !== undefined && flags.to !== to)
+    if (flags.to !== undefined && to !== undefined && flags.to !== to && ownBoardOf(claim) === undefined)
       session.io.err(
         `Warning: ${claim.metadata.name} stays on ${to}, which is connected: see \`bramble volume move\`\n`,
       );
@@ -119,6 +120,10 @@ export async function planReplacement(
   if (board === undefined)
     throw new UsageError(`the volume of ${name} was created by hand: delete the claim, then run this again`);
   const isLost = !(await isConnected(session, board));
+  if (isLost && ownBoardOf(claim) !== undefined)
+    throw new UsageError(
+      `${name} belongs to the board ${board}, which is not connected: start or replace it, or read its data on another board with \`bramble backup restore claim ${name} -n ${claim.metadata.namespace} --beside --to BOARD\``,
+    );
   const to = isLost ? flags.to : board;
   if (to === undefined)
     throw new OptionNeededError(
@@ -140,8 +145,12 @@ export async function planReplacement(
 export async function waitForClaimData(
   session: RequestSession,
   claim: PersistentVolumeClaim,
-  { to }: Pick<ReplaceFlags, "to">,
+  flags: Pick<ReplaceFlags, "to">,
 ): Promise<void> {
+  const own = ownBoardOf(claim);
+  if (own !== undefined && !(await isConnected(session, own)))
+    return session.io.out(`The claim ${claim.metadata.name} gets its data when a board called ${own} is connected.\n`);
+  const to = own ?? flags.to;
   if (to !== undefined) {
     await requireReady(session, to);
     await annotate(session, claim, { [selectedNodeAnnotation]: to });

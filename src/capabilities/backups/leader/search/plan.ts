@@ -4,6 +4,7 @@ import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { isReservedFor } from "../../../../api/rules/volumes/matching-volume.ts";
+import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { boardLabel, holdAnnotation } from "../../../../api/volume-names.ts";
 import { getCopyPlan } from "../../../volumes/contract/copy-plan.ts";
 import { readCopyReports } from "../../../volumes/contract/copy-report.ts";
@@ -51,8 +52,11 @@ export type SearchStep =
   | { readonly step: "release"; readonly warning?: string }
   | { readonly step: "removeCondition" };
 
-export function planSearch(facts: SearchFacts): SearchStep {
-  const { claim, volume } = facts;
+export function planSearch(all: SearchFacts): SearchStep {
+  const { claim, volume } = all;
+  // A board's own claim takes nothing from another board, is given to none, and waits for none.
+  const own = ownBoardOf(claim);
+  const facts = own === undefined ? all : { ...all, nodes: all.nodes.filter(({ metadata }) => metadata.name === own) };
   const request = readRestoreRequest(claim);
   const hold = readHold(claim);
   // A person's restore has taken the hold over, and gives it back if it fails.

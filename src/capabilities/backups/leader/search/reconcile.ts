@@ -10,6 +10,7 @@ import {
 import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
 import { withCondition } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
+import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
@@ -88,7 +89,8 @@ export function dataSearchController(context: ControllerContext): Controller {
         ? volumes.cache.get(provisionedVolumeName(claim))
         : volumeOfClaim(claim, (name) => volumes.cache.get(name));
     const nowMs = clock.monotonicMs();
-    const silent = listSilentBoards();
+    const own = ownBoardOf(claim);
+    const silent = listSilentBoards().filter((board) => board === (own ?? board));
     const haveBoardsReported = nowMs >= reportedMs && silent.length === 0;
     const lateBoards = silent.filter((board) => nowMs - (readySinceMs.get(board) ?? 0) >= returnMs).sort();
     const unchangedMs = stopwatch.unchangedMs(key, { volume: volume?.metadata.uid, phase: claim.status.phase });
@@ -206,14 +208,19 @@ export function dataSearchController(context: ControllerContext): Controller {
     await volumes.whenCaughtUp(written.metadata.resourceVersion, signal);
   }
 
-  const listSearched = () => searched.get("").map(objectKey);
+  /** The own claims of lost boards may wait for weeks, and only their own board concerns them. */
+  const listSearched = (board: string | undefined) =>
+    searched
+      .get("")
+      .filter((claim) => (ownBoardOf(claim) ?? board) === board)
+      .map(objectKey);
   return defineController(context, {
     name: "data-search",
     concurrency: 2,
     watches: [
       watch(claims, ({ key, object }) => (findSearchCondition(object) === undefined ? [] : [key])),
-      watch(volumes, listSearched),
-      watch(nodes, listSearched),
+      watch(volumes, ({ object }) => listSearched(object.metadata.labels?.[boardLabel])),
+      watch(nodes, ({ key }) => listSearched(key)),
     ],
     reconcile,
   });

@@ -1,4 +1,4 @@
-/** Boards that carry out the jobs of backups on one repository in memory. */
+/** Boards that carry out the jobs of backups on repositories in memory. */
 
 import { type ResticSnapshot, shortId } from "../../../../../src/capabilities/backups/contract/backup-catalogue.ts";
 import {
@@ -14,7 +14,14 @@ import { encodeNote } from "../../../../../src/capabilities/volumes/contract/vol
 import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../../../src/protocol/board-stream.ts";
 
 export class SimulatedBoards implements BoardStreams {
+  /** The snapshots of the main repository. */
   snapshots: ResticSnapshot[] = [];
+  /** The snapshots of the boards' own repositories, by board. */
+  readonly ownSnapshots = new Map<string, ResticSnapshot[]>();
+  /** The boards whose repositories fail their checks. */
+  readonly damaged = new Set<string>();
+  /** Runs before each job. */
+  beforeJob: (node: string, job: BackupJob) => Promise<void> = async () => {};
   /** The IDs of snapshots that cannot be loaded. */
   unreadable: string[] = [];
   /** The number of files in each volume, by its name, and in each path. */
@@ -44,6 +51,7 @@ export class SimulatedBoards implements BoardStreams {
     signal?.addEventListener("abort", () => outcome.resolve(undefined));
     void outcome.promise.then(() => asked.resolve(false));
     const serve = async (job: BackupJob) => {
+      await this.beforeJob(node, job);
       if (job.type !== "restoreClaim" || this.failures.has(job.type)) return this.#runJob(node, job);
       await this.duringRestore(node, "fetched");
       asked.resolve(job.asksFirst === true);
@@ -105,23 +113,30 @@ export class SimulatedBoards implements BoardStreams {
   }
 
   #computeResult(node: string, job: BackupJob): object {
+    const [, board] = /\/board-(.+)$/.exec(job.repository.place) ?? [];
+    const snapshots = board === undefined ? this.snapshots : (this.ownSnapshots.get(board) ?? []);
+    if (board !== undefined) this.ownSnapshots.set(board, snapshots);
     switch (job.type) {
+      case "derivePasswords":
+        return { passwords: job.boards.map((each) => `password of ${each}`) };
+      case "check":
+        return this.damaged.has(board ?? "") ? new BackupError("CheckFailed", "it is damaged") : {};
       case "open":
       case "list":
         return {
-          snapshots: this.snapshots.filter(({ id }) => !this.unreadable.includes(shortId(id))),
+          snapshots: snapshots.filter(({ id }) => !this.unreadable.includes(shortId(id))),
           unreadable: this.unreadable,
         };
       case "serve":
         return { address: "rest:http://10.42.0.1:1/" };
       case "saveClaim": {
-        const outcome = this.#saveMember({ ...job, type: "claim" });
+        const outcome = this.#saveMember(snapshots, { ...job, type: "claim" });
         return outcome.type === "failed"
           ? new BackupError(outcome.reason, outcome.message)
           : { ...outcome, pausedMs: 1 };
       }
       case "saveGroup": {
-        const members = job.members.map((member) => this.#saveMember(member));
+        const members = job.members.map((member) => this.#saveMember(snapshots, member));
         const isRefused = job.needsAll && members.some(({ type }) => type === "failed");
         const leftOut = members.map((member) => (member.type === "failed" ? member : { type: "leftOut" }));
         return isRefused ? { members: leftOut, pausedMs: 0 } : { members, pausedMs: 1 };
@@ -130,33 +145,35 @@ export class SimulatedBoards implements BoardStreams {
         for (const { path, snapshot } of job.paths) this.files.set(path, this.#filesOfSnapshots.get(snapshot) ?? -1);
         return { asides: job.paths.map(({ path }) => `${path}.aside-${job.aside}`) };
       case "saveState": {
-        const snapshot = this.#addSnapshot(job.labels, 0);
+        const snapshot = this.#addSnapshot(snapshots, job.labels, 0);
         this.keysOfStates.set(snapshot, job.keys);
         return { snapshot };
       }
       case "readState":
         return { keys: this.keysOfStates.get(job.snapshot) };
       case "restoreClaim":
+        if (!snapshots.some(({ id }) => shortId(id) === job.snapshot))
+          return new BackupError("RepositoryFailed", `it has no snapshot ${job.snapshot}`);
         if (job.asksFirst && this.files.has(`${job.volume}-aside-${node}-${job.aside}`)) return { hadData: true };
         this.files.set(`${job.volume}-aside-${node}-${job.aside}`, this.files.get(job.volume) ?? 0);
         this.files.set(job.volume, this.#filesOfSnapshots.get(job.snapshot) ?? -1);
         return { hadData: true };
       case "forget":
-        this.snapshots = this.snapshots.filter(({ id }) => !job.snapshots.includes(shortId(id)));
+        snapshots.splice(0, snapshots.length, ...snapshots.filter(({ id }) => !job.snapshots.includes(shortId(id))));
         return {};
       default:
         return {};
     }
   }
 
-  #saveMember(member: GroupMember) {
+  #saveMember(snapshots: ResticSnapshot[], member: GroupMember) {
     const name = member.type === "claim" ? member.volume : member.path;
     const files = this.files.get(name) ?? 0;
     // The first pass leaves a snapshot in any case.
-    this.#addSnapshot(member.labels, files);
+    this.#addSnapshot(snapshots, member.labels, files);
     if (files === 0 && !member.mayBeEmpty)
       return { type: "failed" as const, reason: "VolumeEmpty", message: "its volume has no files" };
-    const snapshot = this.#addSnapshot(member.labels, files);
+    const snapshot = this.#addSnapshot(snapshots, member.labels, files);
     return {
       type: "saved" as const,
       snapshot,
@@ -167,10 +184,10 @@ export class SimulatedBoards implements BoardStreams {
     };
   }
 
-  #addSnapshot({ timeMs, tags }: SnapshotLabels, files: number): string {
+  #addSnapshot(snapshots: ResticSnapshot[], { timeMs, tags }: SnapshotLabels, files: number): string {
     const id = (this.#filesOfSnapshots.size + 1).toString(16).padStart(8, "0");
     this.#filesOfSnapshots.set(id, files);
-    this.snapshots.push({ id: id.padEnd(64, "0"), time: new Date(timeMs).toISOString(), tags });
+    snapshots.push({ id: id.padEnd(64, "0"), time: new Date(timeMs).toISOString(), tags });
     return id;
   }
 }
