@@ -5,7 +5,7 @@ applications:
   - test/integration/{application-life,borrowed-rights,deleted-application}.*
   - test/lab/dead-board-volumes.*
 backups:
-  - test/lab/{backup,dead-card,rehearsal,restored-fleet,stolen-backups,upgraded-data}.*
+  - test/lab/{backup,board-backups,dead-card,rehearsal,restored-fleet,stolen-backups,upgraded-data}.*
   - test/dashboard/backups.*
 board-jobs:
   - test/{dashboard,integration,lab,simulation}/**/board-job*

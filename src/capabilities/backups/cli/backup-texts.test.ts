@@ -36,3 +36,11 @@ it("names the backup in the command for a path, because a later one may have an 
     "bramble backup restore path '/home/pi/my app' --board shed --backup 00000009\n",
   );
 });
+
+it("names the boards whose own claims wait, and warns an heir of another name", () => {
+  const claims = Array.from({ length: 50 }, (_, index) => ({ claim: `shop/data.s${index}`, board: `s${index}`, timeMs: 0 }));
+  const text = describeRestore({ claims, heirOf: "s1", node: "new" });
+  expect(text).toMatch(/own claims of s0, .* and 30 more each wait for a board of that name/);
+  expect(text).toContain("new does not get the own claims of s1");
+  expect(text).not.toContain("shop/data");
+});

@@ -8,7 +8,7 @@ import { formatBoardNames } from "../../../lib/board-names.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
-import { summarizeClaims } from "../contract/board-summary.ts";
+import { summarizeSavedClaims } from "../contract/board-summary.ts";
 import { newerBackupRemedy } from "../contract/restore/newer-backup.ts";
 import { formatPathRestoreCommand } from "../contract/saved-paths.ts";
 import type { CompletedFleetRestore, FleetFromBackup, FleetReplacement, FolderOutcome } from "./backup-actions.ts";
@@ -26,7 +26,7 @@ export function formatBackupTable(backups: readonly Backup[], own?: string): str
       : ` (${own === undefined ? "" : "another fleet, "}${authority.slice(0, 4)})`;
   };
   const rows = backups.map(({ id, timeMs, stateTimeMs, fleet, authority, schedule, claims }) => {
-    const all = summarizeClaims(claims);
+    const all = summarizeSavedClaims(claims);
     const names = all.slice(0, claimsNamedMax);
     const more = all.length > claimsNamedMax ? ` and ${all.length - claimsNamedMax} more` : "";
     const size = byteText(claims.reduce((sum, { bytes }) => sum + bytes, 0));
@@ -39,7 +39,7 @@ export function formatBackupTable(backups: readonly Backup[], own?: string): str
 }
 
 export function describeReplacement({ fleet, node, backup, newName, folders }: FleetReplacement): string {
-  const names = summarizeClaims(backup.claims).join(", ") || "no data";
+  const names = formatBoardNames(summarizeSavedClaims(backup.claims)) || "no data";
   const lines = [
     `The backup ${backup.id} of ${formatTime(backup.timeMs)} has the fleet ${backup.fleet}, with ${names}.`,
     `It takes the place of the other fleet that this board has now, ${fleet}:`,

@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
 import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
+import { ownBoardLabel } from "../../../api/rules/volumes/per-board-claims.ts";
 import type { RequestSession } from "../../../api/typed-requests.ts";
 import { successBody } from "../../../client/reply.ts";
 import { copyPlanOrder, createInitialPlan } from "../../volumes/contract/copy-plan.ts";
@@ -54,7 +55,7 @@ async function run(line: string, failing: readonly string[] = [], refusedMethod?
   const said = await brambleCommand(line, {
     actions: { connect: async () => connectionTo(withBackups) },
     async meanwhile() {
-      for (const name of names) {
+      for (const { metadata: { name } } of (await api.get(claimsPath)).body.items) {
         const text = await copying(name);
         if (text?.startsWith("restoring") !== true) continue;
         asked[name] = text.slice(-8);
@@ -541,4 +542,81 @@ it("points to `restore app/NAME` if a claim's name is that of an application", a
   const spec = { selector: { matchLabels: labels }, template };
   await send("POST", "/apis/apps/v1/namespaces/default/deployments", { metadata: { name: "diary" }, spec });
   expect((await run("backup restore claim diary")).err).toContain("run `bramble backup restore app/diary -n default`");
+});
+
+describe("an application of which each board has its own claim", () => {
+  const shops = ["s1", "s2", "s3", "s4"];
+  const ofBoards = (id: string, boards: readonly string[]) => {
+    const backup = backupOf(id, boards.map((board) => `data.${board}`));
+    return { ...backup, claims: backup.claims.map((saved, index) => ({ ...saved, board: boards[index] })) };
+  };
+
+  /** s3 is not connected, and no backup has s4. */
+  beforeEach(async () => {
+    const labels = { [composeProjectLabel]: "shop" };
+    const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
+    const metadata = { labels, annotations: { "bramble.io/per-board-claims": "data" } };
+    const template = { metadata, spec: { volumes, containers: [{ name: "till", image: "app" }] } };
+    const spec = { selector: { matchLabels: labels }, template };
+    await send("POST", "/apis/apps/v1/namespaces/default/daemonsets", { metadata: { name: "till", labels }, spec });
+    const { status } = (await api.get("/api/v1/nodes/b1")).body;
+    const volume = (await api.get("/api/v1/persistentvolumes/db")).body.spec;
+    const claim = (await api.get(`${claimsPath}/db`)).body.spec;
+    for (const board of shops) {
+      const name = `data.${board}`;
+      await send("POST", "/api/v1/nodes", { metadata: { name: board } });
+      if (board !== "s3") await send("PATCH", `/api/v1/nodes/${board}/status`, { status });
+      await send("POST", "/api/v1/persistentvolumes", {
+        metadata: { name, labels: { "bramble.io/board": board } },
+        spec: { ...volume, claimRef: { namespace: "default", name } },
+      });
+      const own = { name, labels: { ...labels, [ownBoardLabel]: board } };
+      await send("POST", claimsPath, { metadata: own, spec: { ...claim, volumeName: name } });
+    }
+    list = { backups: [ofBoards("0000000c", ["s1"]), ofBoards("0000000b", ["s1", "s3"]), ofBoards("0000000a", ["s1", "s2", "s3"])] };
+  });
+
+  it("restores one board from its newest backup, or from a named one", async () => {
+    const { code, out, asked } = await run("backup restore app/shop --board s2");
+    expect([code, asked]).toEqual([0, { "data.s2": "0000000a" }]);
+    expect(out).toContain("application/shop restored on s2");
+    expect((await run("backup restore app/shop --board s1 --backup 0000000b")).asked).toEqual({ "data.s1": "0000000b" });
+    expect((await run("backup restore claim data.s1")).asked).toEqual({ "data.s1": "0000000c" });
+  });
+
+  it.each([
+    ["app/shop --board s9", "shop has no claim or folder of its own on s9: name one of s1, s2, s3, s4"],
+    ["app/shop --board s4", "has data of shop on s4"],
+    ["app/shop --board s2 --backup 0000000b", "add --backup 0000000a"],
+    ["app/shop --board s3", "data.s3 belongs to the board s3, which is not connected"],
+    ["claim data.s3 --to s1 --force", "cannot go to s1: to get its data there, in a new claim, add --beside"],
+  ])("refuses %s", async (words, message) => {
+    const { code, err, asked } = await run(`backup restore ${words}`);
+    expect([code, asked]).toEqual([1, {}]);
+    expect(err).toContain(message);
+  });
+
+  it("restores all boards that it can, and names the others", async () => {
+    const { code, err, asked } = await run("backup restore app/shop --backup 0000000b --to s1", ["data.s1"]);
+    expect([code, asked]).toEqual([1, { "data.s1": "0000000b", "data.s2": "0000000a" }]);
+    expect(err).toMatch(/no backup has the data of s4.*one at a time: s1, s2\./s);
+    expect(err).toMatch(/own data of s1, s3 is not restored.*--backup 0000000b --board s1/);
+  });
+
+  it("restores the rest of a namespace while a board is away", async () => {
+    const { apiVersion, kind, metadata, spec } = (await api.get(`${claimsPath}/data.s3`)).body;
+    const items = [
+      { apiVersion, kind: "Namespace", metadata: { name: "default" } },
+      { apiVersion, kind, metadata, spec },
+      { apiVersion, kind: "ConfigMap", metadata: { name: "prices", namespace: "default" } },
+    ];
+    const { code, out, err } = await restoreNamespace("0000000b", list, items);
+    expect([code, out]).toEqual([1, "configmap/prices created\n"]);
+    expect(err).toContain("the own data of s3 is not restored");
+  });
+
+  it("lists a volume once, and the backups of one board", async () => {
+    expect((await run("backup list")).out).toMatch(/data on s1\n.*data on s1 and s3\n.*data on 3 boards\n$/);
+    expect((await run("backup list --board s2")).out).toMatch(/CLAIMS\n0000000a .*default\/data on s2\n$/);
+  });
 });

@@ -6,7 +6,7 @@ import {
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { findApplication } from "../../../api/rules/applications/read-applications.ts";
-import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
+import { explainOtherBoard, ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { createUnlessExists } from "../../../api/typed-requests.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
 import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -72,11 +72,8 @@ export async function restoreClaim(session: ObjectSession, name: string, flags: 
   const claim = { namespace: session.namespace ?? "", name };
   const key = objectKey({ metadata: claim });
   const present = flags.beside === true || flags.to === undefined ? undefined : await findClaim(session, claim);
-  const own = present && ownBoardOf(present);
-  if (own !== undefined && own !== flags.to)
-    throw new UsageError(
-      `${name} belongs to the board ${own}, and is restored only there: to get its data on ${flags.to}, in a new claim, add --beside`,
-    );
+  const refusal = present && explainOtherBoard(present, flags.to);
+  if (refusal !== undefined) throw new UsageError(`${refusal}: to get its data there, in a new claim, add --beside`);
   if (flags.beside !== true)
     return restoreGroup(session, key, await listClaimsUsedWith(session, claim), flags).catch(async (error: unknown) => {
       throw await pointToApplication(session, claim, error);

@@ -3,7 +3,7 @@ import type { Backup, SavedClaim } from "./backup-catalogue.ts";
 import { parsePathKey } from "./path-key.ts";
 
 /** Names a volume of which each board has its own once: `shop/data on b1 and b2`, or `shop/data on 50 boards`. */
-export function summarizeClaims(claims: readonly Pick<SavedClaim, "claim" | "board">[]): string[] {
+export function summarizeSavedClaims(claims: readonly Pick<SavedClaim, "claim" | "board">[]): string[] {
   const volumeOf = ({ claim, board }: (typeof claims)[number]) => {
     if (board === undefined) return claim;
     const name =

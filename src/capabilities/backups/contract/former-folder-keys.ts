@@ -19,6 +19,8 @@ export function claimKeyOfFormerFolder(key: string): string | undefined {
 /** Whether the schedule's `hostPaths` list the claim's former folder. That still asks for a backup of this data. */
 export function listsFormerFolder(spec: Parameters<typeof findBackupRoot>[0], claim: PersistentVolumeClaim): boolean {
   const board = ownBoardOf(claim);
-  const path = `${formerFolderOfNamespace(claim.metadata.namespace ?? "")}/${perBoardVolumeOf(claim)}`;
-  return board !== undefined && findBackupRoot(spec, { board, path }) !== undefined;
+  const volume = perBoardVolumeOf(claim);
+  if (board === undefined || volume === undefined) return false;
+  const path = `${formerFolderOfNamespace(claim.metadata.namespace ?? "")}/${volume}`;
+  return findBackupRoot(spec, { board, path }) !== undefined;
 }

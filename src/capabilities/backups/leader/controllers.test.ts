@@ -6,6 +6,7 @@ import { administrator, type Loose, TestApi } from "../../../../test/support/api
 import { SimulatedBoards } from "../../../../test/support/capabilities/backups/leader/simulated-boards.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { ownBoardLabel } from "../../../api/rules/volumes/per-board-claims.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { SharedInformers } from "../../../client/shared-informers.ts";
 import { runControllers } from "../../../controllers/start-controllers.ts";
@@ -19,11 +20,11 @@ import { findRepositoryExposure } from "../../theft/leader/exposed-repository.ts
 import { formatCommandToUse } from "../../volumes/contract/data-instances.ts";
 import { beginChosenBranch, beginLineage, formatPosition } from "../../volumes/contract/position.ts";
 import { claimOperationsController } from "../../volumes/leader/operations/reconcile.ts";
-import { buildStateTags, findLastGroupBackup, parseBackups, wasRekeyedSince } from "../contract/backup-catalogue.ts";
+import { buildStateTags, findLastGroupBackup, findSavedClaim, parseBackups, wasRekeyedSince } from "../contract/backup-catalogue.ts";
 import { listBackupInstances } from "../contract/backup-reader.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { restoreAnnotations } from "../contract/restoring.ts";
-import { findBackupProblem, findOlderBackupsProblem } from "./backup-troubles.ts";
+import { findBackupProblem, findBoardRepositoryProblem, findOlderBackupsProblem, findUnsavedBoardsProblem } from "./backup-troubles.ts";
 import { pathRestoreController } from "./path-restore-controller.ts";
 import { claimRestoreController } from "./restore-controller.ts";
 import { backupScheduleController } from "./schedule-controller.ts";
@@ -77,7 +78,7 @@ async function createSchedule(spec: object = {}): Promise<void> {
   await pass();
 }
 
-async function createClaim(name: string, board: string): Promise<void> {
+async function createClaim(name: string, board: string, labels: object = {}): Promise<void> {
   const accessModes = ["ReadWriteOnce"];
   const storage = { storage: "1Gi" };
   const nodeAffinity = {
@@ -96,7 +97,7 @@ async function createClaim(name: string, board: string): Promise<void> {
     },
   });
   await send("POST", claimsPath, {
-    metadata: { name, labels: { app: name } },
+    metadata: { name, labels: { app: name, ...labels } },
     spec: { accessModes, resources: { requests: storage }, volumeName: name },
   });
   boards.files.set(name, 1);
@@ -887,5 +888,198 @@ describe("paths of boards", () => {
     expect(await restore()).toContain(`the former data is in ${path}.aside-`);
     expect(boards.files.get(path)).toBe(1);
     expect((await api.get("/api/v1/namespaces/default/pods/app")).body.metadata.deletionTimestamp).toBeDefined();
+  });
+});
+
+describe("the boards' own claims", () => {
+  const shops = ["s1", "s2", "s3"];
+  const readSchedule = async () => backupScheduleResource.schema.parse((await api.get(schedulePath)).body);
+  const unsavedTrouble = async () => findUnsavedBoardsProblem(await readSchedule(), api.clock.nowMs()).trouble;
+  const historyOf = (key: string) =>
+    parseBackups(boards.snapshots).flatMap((backup) => findSavedClaim(backup, `default/${key}`)?.files ?? []);
+  const saveJobs = () => boards.jobs.filter(({ node, job }) => job.type.startsWith("save") && node.startsWith("s"));
+
+  async function setConnected(board: string, isConnected: boolean): Promise<void> {
+    const conditions = [{ type: "Ready", status: isConnected ? "True" : "Unknown" }];
+    await send("PATCH", `/api/v1/nodes/${board}/status`, { status: { conditions } });
+  }
+
+  async function addShop(board: string): Promise<void> {
+    await send("POST", "/api/v1/nodes", { metadata: { name: board } });
+    await setConnected(board, true);
+    const labels = { [ownBoardLabel]: board, "bramble.io/compose-project": "shop" };
+    for (const volume of ["data", "logs"]) await createClaim(`${volume}.${board}`, board, labels);
+  }
+
+  /** On each night, the volumes `data` have as many files as its number. */
+  async function passNights(...nights: number[]): Promise<void> {
+    for (const night of nights) {
+      for (const board of shops) boards.files.set(`data.${board}`, night);
+      await pass(dayMs);
+    }
+  }
+
+  beforeEach(async () => {
+    for (const board of shops) await addShop(board);
+    await pass();
+  });
+
+  it("are saved in one pause for each board, and with its own password, also beside its other data", async () => {
+    await createClaim("other", "s1");
+    await createPod("till", "s2", [claimed("data.s2"), { hostPath: { path: "/srv/till" } }]);
+    boards.files.set("/srv/till", 1);
+    await pass();
+    await createSchedule({ hostPaths: ["/srv"] });
+    const described = saveJobs().map(({ node, job }: Loose) =>
+      [node, job.repository.credentials.password, job.members?.length ?? 1, job.isJoint === true].join(),
+    );
+    expect(described.sort()).toEqual([
+      "s1,password of s1,1,false",
+      "s1,password of s1,2,false",
+      "s2,password of s2,3,false",
+      "s3,password of s3,2,false",
+    ]);
+    expect(await message()).toBe("the fleet's state, 9 claims and 1 path are saved");
+  });
+
+  it("get the login that the Secret has for their board", async () => {
+    const stringData = { "access-key-id": "all", "secret-access-key": "all", "secret-access-key.s2": "of s2" };
+    await send("PATCH", "/api/v1/namespaces/kube-system/secrets/backups", { stringData });
+    await createSchedule({ repository: "s3:https://s3.example/bucket/" });
+    const logins = saveJobs().map(({ job: { repository } }) => [repository.address, repository.credentials["secret-access-key"]]);
+    expect(logins.sort().slice(0, 2)).toEqual([
+      ["s3:https://s3.example/bucket/board-s1", "all"],
+      ["s3:https://s3.example/bucket/board-s2", "of s2"],
+    ]);
+  });
+
+  it("of a board that is away fail no run, keep their backups, and make no other board keep more", async () => {
+    await createSchedule();
+    await passNights(2);
+    const { lastBackupTime: time } = await status();
+    await setConnected("s2", false);
+    await passNights(3);
+    const { lastBackupTime: since } = await status();
+    await passNights(4, 5);
+    expect([(await reasons()).BackedUp, await trouble(), await unsavedTrouble()]).toEqual(["Saved", undefined, undefined]);
+    expect(await message()).toContain("6 claims are saved; the own claims of s2 are not");
+    expect((await status()).boards).toEqual([{ name: "s2", reason: "BoardOffline", since, time }]);
+    expect(["data.s1", "data.s2"].map(historyOf)).toEqual([[5, 4], [2, 1]]);
+    expect(shops.map((board) => boards.ownSnapshots.get(board)?.length)).toEqual([4, 4, 4]);
+
+    await passNights(6);
+    expect((await unsavedTrouble())?.title).toContain("has not saved the own claims of s2 for days");
+    const { revision } = api.store.reader;
+    await pass(60 * minuteMs);
+    expect(api.store.reader.revision).toBe(revision);
+
+    boards.jobs.length = 0;
+    await setConnected("s2", true);
+    await pass();
+    expect(saveJobs().map(({ node }) => node)).toEqual(["s2"]);
+    expect([historyOf("data.s2"), (await status()).boards, await unsavedTrouble()]).toEqual([[6, 2], undefined, undefined]);
+  });
+
+  it("that catch up one by one push out no night's backup of a deleted claim", async () => {
+    await createSchedule();
+    await send("PATCH", `${claimsPath}/data.s1`, { metadata: { finalizers: null } });
+    await api.send("DELETE", `${claimsPath}/data.s1`);
+    for (const board of ["s2", "s3"]) await setConnected(board, false);
+    await passNights(2);
+    for (const board of ["s2", "s3"]) {
+      await setConnected(board, true);
+      await pass(15 * minuteMs);
+    }
+    expect(["data.s1", "data.s2", "data.s3"].map(historyOf)).toEqual([[1], [2, 1], [2, 1]]);
+    await passNights(3);
+    expect(historyOf("data.s1")).toEqual([]);
+  });
+
+  it("are saved eight boards at a time, past a board that hangs, with few writes of the status", async () => {
+    for (let number = 4; number <= 20; number += 1) await addShop(`s${number}`);
+    const gate = Promise.withResolvers<void>();
+    const hanging = Promise.withResolvers<void>();
+    const begun: string[] = [];
+    boards.beforeJob = async (node, { type }) => {
+      if (type !== "saveGroup") return;
+      begun.push(node);
+      await (node === "s1" ? hanging : gate).promise;
+    };
+    const { revision } = api.store.reader;
+    await createSchedule();
+    expect(begun).toHaveLength(8);
+    gate.resolve();
+    await pass();
+    expect(saveJobs()).toHaveLength(19);
+    hanging.resolve();
+    await pass();
+    expect(await message()).toBe("the fleet's state and 42 claims are saved");
+    expect(api.store.reader.revision - revision).toBeLessThan(15);
+    expect(jobsOf("derivePasswords")).toHaveLength(1);
+  });
+
+  it("are left out and listed if their board is metered or removed", async () => {
+    await send("PATCH", "/api/v1/nodes/s1", { metadata: { annotations: { "bramble.io/metered": "true" } } });
+    await api.send("DELETE", "/api/v1/nodes/s3");
+    await createSchedule();
+    expect([(await reasons()).BackedUp, saveJobs().map(({ node }) => node)]).toEqual(["Saved", ["s2"]]);
+    expect((await status()).boards).toEqual([
+      { name: "s1", reason: "Metered" },
+      { name: "s3", reason: "BoardRemoved" },
+    ]);
+    await send("PATCH", schedulePath, { spec: { includeMetered: true } });
+    await pass();
+    expect([historyOf("data.s1"), (await status()).boards.length]).toEqual([[1], 1]);
+  });
+
+  it("in a damaged repository keep all their backups, while other boards' expire", async () => {
+    boards.damaged.add("s2");
+    await createSchedule();
+    await passNights(2, 3);
+    expect(["data.s1", "data.s2"].map(historyOf)).toEqual([[3, 2], [3, 2, 1]]);
+    expect(await reasons()).toEqual({ BackedUp: "Saved", Readable: "Checked" });
+    expect(findBoardRepositoryProblem(await readSchedule())).toMatchObject({ advice: "it is damaged" });
+    boards.damaged.clear();
+    await passNights(4);
+    expect([historyOf("data.s2"), (await status()).boards]).toEqual([[4, 3], undefined]);
+  });
+
+  it("are saved again after their repository was deleted, and the status tells of the loss", async () => {
+    await createSchedule();
+    boards.ownSnapshots.delete("s2");
+    await passNights(2);
+    const { job }: Loose = saveJobs().findLast(({ node }) => node === "s2");
+    expect(job.members.map(({ parent }: Loose) => parent)).toEqual([null, null]);
+    expect(findBoardRepositoryProblem(await readSchedule())?.advice).toContain("s2 has lost 2 of its 4 snapshots");
+  });
+
+  it("are restored from their board's repository, and never with another board's data", async () => {
+    boards.files.set("data.s2", 7);
+    await createSchedule();
+    const request = { schedule: "nightly", backup: (await status()).lastBackup };
+    boards.files.set("data.s2", 8);
+    await annotate("data.s2", restoreAnnotations(request));
+    await annotate("data.s3", restoreAnnotations({ ...request, source: "data.s2" }));
+    await pass();
+    expect([boards.files.get("data.s2"), boards.files.get("data.s3")]).toEqual([7, 1]);
+    expect(jobsOf("restoreClaim").map(({ job }) => job.repository.credentials.password)).toEqual(["password of s2"]);
+    expect((await annotationsOf("data.s3"))["bramble.io/restore-failure"]).toContain("it belongs to s3");
+  });
+
+  it("go on with the backups of their folders of 0.9.0, also on a metered board", async () => {
+    const path = "/var/lib/bramble-compose/default/old";
+    await send("PATCH", "/api/v1/nodes/s1", { metadata: { annotations: { "bramble.io/metered": "true" } } });
+    await createPod("till", "s1", [{ hostPath: { path } }]);
+    boards.files.set(path, 5);
+    await createSchedule({ hostPaths: [path], claims: { namespaces: ["other"] } });
+    const { lastBackup: backup } = await status();
+
+    await api.send("DELETE", "/api/v1/namespaces/default/pods/till?gracePeriodSeconds=0");
+    await createClaim("old.s1", "s1", { [ownBoardLabel]: "s1" });
+    await pass(dayMs);
+    expect([await message(), historyOf("old.s1")]).toEqual(["the fleet's state and 1 claim are saved", [1, 5]]);
+    await annotate("old.s1", restoreAnnotations({ schedule: "nightly", backup }));
+    await pass();
+    expect(boards.files.get("old.s1")).toBe(5);
   });
 });

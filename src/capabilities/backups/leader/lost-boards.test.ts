@@ -253,3 +253,17 @@ it("names the newer backup of a claim whose application was last saved whole lon
     expect.stringMatching(/^the backup 0000000a .* has newer data of shop\/on-lost/),
   ]);
 });
+
+it("lets a board's own claim wait for its board, and gives the heir no older folder of that claim", () => {
+  const metadata = { labels: { "bramble.io/own-board": "lost" } };
+  const claim = objectOf("PersistentVolumeClaim", "data.lost", { spec: { volumeName: "lost" } }, metadata);
+  const volume = { ...volumeOn("lost"), spec: { claimRef: { namespace: "shop", name: "data.lost" } } };
+  const claims = ["data", "other"].map((name) => ({ claim: `lost:/var/lib/bramble-compose/shop/${name}`, snapshot: "0000000c", files: 1, bytes: 1 }));
+  const backup = { ...fleet.backup, claims };
+  const { ownBoards, folders } = planLostBoardRemoval(
+    { ...objects, claims: [claim], volumes: [volume] },
+    { ...fleet, node: "lost", backup, backups: [backup] },
+  );
+  expect([...ownBoards]).toEqual([["shop/data.lost", "lost"]]);
+  expect(folders.map(({ path }) => path)).toEqual(["/var/lib/bramble-compose/shop/other"]);
+});

@@ -1,14 +1,17 @@
-/** The leader saves a project whose two claims are on two boards, with real streams and the real restic. */
-
-import { mkdtemp, writeFile } from "node:fs/promises";
+/** The leader saves a project whose claims are on several boards, with real streams and the real restic. */
+import { execFileSync } from "node:child_process";
+import { mkdir, mkdtemp, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
 import { VolumeBench, volumeName } from "../../../../test/support/capabilities/volumes/board/volume-bench.ts";
 import { makeClaim, makeVolume } from "../../../../test/support/client/objects.ts";
+import { startS3Server } from "../../../../test/support/s3-server.ts";
+import { startSshServer } from "../../../../test/support/ssh-server.ts";
 import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
 import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { ownBoardLabel } from "../../../api/rules/volumes/per-board-claims.ts";
 import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { SharedInformers } from "../../../client/shared-informers.ts";
@@ -20,6 +23,7 @@ import { type BoardStream, BoardStreamError, type StreamRequest } from "../../..
 import { StreamEndpoint } from "../../../protocol/board-streams/stream-endpoint.ts";
 import { runReader } from "../../board-jobs/contract/run-data.ts";
 import { areSavedAtOneMoment, parseBackups } from "../contract/backup-catalogue.ts";
+import { type BackupJob, backupJobSchema, type Repository } from "../contract/backup-jobs.ts";
 import { backupScheduleController } from "../leader/schedule-controller.ts";
 import { listSnapshots } from "./restic/repository-work.ts";
 import { Restic } from "./restic/restic.ts";
@@ -34,6 +38,7 @@ let api: TestApi;
 let ending: AbortController;
 let benches: VolumeBench[];
 let pauses: string[];
+let jobs: { readonly node: string; readonly job: BackupJob }[];
 /** This board drops the field that release 0.8.0 does not know. */
 let olderBoard: string | undefined;
 
@@ -90,14 +95,19 @@ async function open(node: string, request: StreamRequest): Promise<BoardStream> 
   const closed = new AbortController();
   void served.ended.then(() => closed.abort(new Error("the stream has ended")));
   serveBackupJob(board, served, closed.signal).catch(() => {});
-  if (node !== olderBoard) return voter;
   const write = voter.write.bind(voter);
   const withoutField = (bytes: Uint8Array) => Buffer.from(Buffer.from(bytes).toString().replace(',"isJoint":true', ""));
-  return Object.assign(voter, { write: (channel: 0, bytes: Uint8Array) => write(channel, withoutField(bytes)) });
+  return Object.assign(voter, {
+    write(channel: 0, bytes: Uint8Array) {
+      if (channel === 0) jobs.push({ node, job: backupJobSchema.parse(JSON.parse(Buffer.from(bytes).toString())) });
+      return write(channel, node === olderBoard ? withoutField(bytes) : bytes);
+    },
+  });
 }
 
-async function backUp() {
-  const address = join(scratch, "backups");
+async function backUp(address = join(scratch, "backups"), login: Repository["credentials"] = {}) {
+  const credentials = { password: "horse", ...login };
+  await create("/api/v1/namespaces/kube-system/secrets", { metadata: { name: "backups" }, stringData: credentials });
   const spec = { repository: address, board: "b1", allowSystemDisk: true, secretName: "backups" };
   await create("/apis/bramble.io/v1/backupschedules", { metadata: { name: "nightly" }, spec });
   const status: Loose = await vi.waitUntil(
@@ -108,11 +118,11 @@ async function backUp() {
     },
     { timeout: 240_000, interval: 200 },
   );
-  const repository = { address, place: address, allowSystemDisk: true, credentials: { password: "horse" } };
+  const repository = { address, place: address, allowSystemDisk: true, credentials };
   await using restic = await Restic.open(repository, "joint-reader", ending.signal);
   const [backup = expect.unreachable()] = parseBackups((await listSnapshots(restic, 120_000)).snapshots);
   const { message } = status.conditions.find(({ type }: Loose) => type === "BackedUp");
-  return { backup, message, claims: status.claims };
+  return { backup, message, claims: status.claims, boards: status.boards, repository };
 }
 
 beforeEach(async () => {
@@ -121,10 +131,9 @@ beforeEach(async () => {
   ending = new AbortController();
   benches = [];
   pauses = [];
+  jobs = [];
   olderBoard = undefined;
   for (const number of [1, 2]) await addBoard(number);
-  const secret = { metadata: { name: "backups" }, stringData: { password: "horse" } };
-  await create("/api/v1/namespaces/kube-system/secrets", secret);
   const client = new ApiClient(api.api.asTransport(administrator));
   const environment = { clock: api.clock, random: seededRandom(1), log: silentLogger };
   const context = { ...environment, client, informers: new SharedInformers(client, environment) };
@@ -169,4 +178,62 @@ it("while a board is away, the other claim is saved, and says so", slowly, async
     { message: expect.stringContaining("because default/data-2 was not saved") },
     { reason: "BoardAway" },
   ]);
+});
+
+describe("the boards' own claims", () => {
+  /** b1 has the repository, and its claim is an ordinary one. Returns what b2 and b3 were given. */
+  async function backUpOwnClaims(address?: string, login?: Repository["credentials"]) {
+    await addBoard(3);
+    const mergePatch = (path: string, body: object) => api.send("PATCH", path, body, "application/merge-patch+json");
+    for (const number of [2, 3]) {
+      const metadata = { labels: { [ownBoardLabel]: `b${number}` } };
+      await mergePatch(`/api/v1/namespaces/default/persistentvolumeclaims/data-${number}`, { metadata });
+      const conditions = [{ type: "Ready", status: "True" }];
+      await mergePatch(`/api/v1/nodes/b${number}/status`, { status: { conditions } });
+    }
+    const { backup, message, boards, repository } = await backUp(address, login);
+    expect([message, boards]).toEqual(["the fleet's state and 3 claims are saved", undefined]);
+    expect(backup.claims.map(({ board }) => board).sort()).toEqual(["b2", "b3", undefined]);
+
+    const received = jobs.filter(({ node }) => node === "b2").map(({ job }) => job.repository.credentials);
+    expect(received).toHaveLength(1);
+    // The thief of b2 has the files of all repositories too.
+    const listAsThief = async (below: string) => {
+      const stolen = { ...repository, address: repository.address + below, credentials: received[0] ?? {} };
+      await using restic = await Restic.open(stolen, "joint-reader", ending.signal);
+      return await listSnapshots(restic, 120_000);
+    };
+    const { snapshots } = await listAsThief("/board-b2");
+    expect(new Set(snapshots.map(({ tags }) => tags?.at(-1)))).toEqual(new Set(["claim=default/data-2"]));
+    for (const other of ["", "/board-b3"])
+      await expect(listAsThief(other)).rejects.toMatchObject({ reason: "WrongPassword" });
+    return repository.address;
+  }
+
+  it("on a disk, are closed to other boards, and open to the owner with plain restic", slowly, async () => {
+    const address = await backUpOwnClaims();
+    const served = jobs.flatMap(({ job }) => (job.type === "serve" ? job.repository : []));
+    const places = jobs.filter(({ node }) => node === "b2").map(({ job }) => job.repository.place);
+    expect(served.filter(({ place }) => places.includes(place))).toMatchObject([{ address: `${address}/board-b2` }]);
+
+    // The recipe of the guide, after a change of the password.
+    const recipe = `echo staple >password; RESTIC_PASSWORD=horse restic -r ${address} key passwd --new-password-file password >&2
+      key=$(restic -r ${address} -p password cat masterkey -q | sed -n 's/.*"encrypt": "\\(.*\\)".*/\\1/p')
+      printf %s b3 | openssl dgst -sha256 -hmac "$key" -r | cut -c1-64 >password-b3
+      restic -r ${address}/board-b3 -p password-b3 dump latest /${volumeName(3)}/note`;
+    const env = { ...process.env, RESTIC_CACHE_DIR: join(scratch, "cache") };
+    expect(execFileSync("sh", ["-ec", recipe], { cwd: scratch, env, stdio: "pipe" }).toString()).toBe("just before the pause");
+  });
+
+  it("in a bucket, are closed to other boards", { ...slowly, tags: ["long"] }, async () => {
+    const s3 = await startS3Server();
+    onTestFinished(() => s3[Symbol.dispose]());
+    await backUpOwnClaims(s3.address, { "access-key-id": "key-id", "secret-access-key": "secret", region: "local" });
+  });
+
+  it("on an SFTP server, are closed to other boards", { ...slowly, tags: ["long"] }, async () => {
+    await mkdir(join(scratch, "sshd"));
+    using server = await startSshServer(join(scratch, "sshd"), "127.0.0.1", ["Subsystem=sftp internal-sftp"]);
+    await backUpOwnClaims(`sftp://root@127.0.0.1:${server.port}/${scratch}/nas`, server.secret);
+  });
 });

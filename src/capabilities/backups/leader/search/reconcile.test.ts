@@ -426,3 +426,14 @@ describe("a claim whose board is kept", () => {
     expect(await readOutcome()).toEqual({ board: "b3", isHeld: true, reason: "NewestUnknown" });
   });
 });
+
+it("a board's own claim takes no directory from another board, and waits for no other", async () => {
+  await send("PATCH", `${claimsPath}/db`, { metadata: { labels: { "bramble.io/own-board": "b3" } } });
+  await restoreBackup(["b2", "b4"]);
+  await connect("b2", stray(written));
+  await pass(120_000);
+  expect(await readOutcome()).toEqual({ board: undefined, directory: undefined, isHeld: true, reason: "NoNewerData" });
+  await place("new");
+  await pass();
+  expect(restoreJobs()).toEqual([]);
+});
