@@ -38,8 +38,16 @@ beforeAll(async () => {
   await removeLab(name);
   writeFileSync(passwordFile, "horse");
   lab = await upLab({ name, boards: 2, voters: 1, bramble: true, shared: [home], say: () => {} });
-  const notes = { image: "bramble/hello:1", volumes: ["data:/data"], deploy: { mode: "global" }, stop_grace_period: "1s" };
-  writeFileSync(join(home, "compose.yaml"), JSON.stringify({ name: "shop", services: { notes }, volumes: { data: {} } }));
+  const notes = {
+    image: "bramble/hello:1",
+    volumes: ["data:/data"],
+    deploy: { mode: "global" },
+    stop_grace_period: "1s",
+  };
+  writeFileSync(
+    join(home, "compose.yaml"),
+    JSON.stringify({ name: "shop", services: { notes }, volumes: { data: {} } }),
+  );
   await bramble(`apply -f ${join(home, "compose.yaml")} -n default`);
   await kubectl(`create secret generic backups -n kube-system --from-file=${passwordFile}`);
   await kubectl("apply -f -", {

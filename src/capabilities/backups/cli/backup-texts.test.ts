@@ -38,7 +38,11 @@ it("names the backup in the command for a path, because a later one may have an 
 });
 
 it("names the boards whose own claims wait, and warns an heir of another name", () => {
-  const claims = Array.from({ length: 50 }, (_, index) => ({ claim: `shop/data.s${index}`, board: `s${index}`, timeMs: 0 }));
+  const claims = Array.from({ length: 50 }, (_, index) => ({
+    claim: `shop/data.s${index}`,
+    board: `s${index}`,
+    timeMs: 0,
+  }));
   const text = describeRestore({ claims, heirOf: "s1", node: "new" });
   expect(text).toMatch(/own claims of s0, .* and 30 more each wait for a board of that name/);
   expect(text).toContain("new does not get the own claims of s1");

@@ -84,7 +84,10 @@ async function splitData(session: ObjectSession, data: ApplicationData, wanted: 
   const ownBoards = [...claims.keys()].filter((board) => board !== undefined);
   const isOfBoards = ({ boards }: ApplicationData["folders"][number]) =>
     wanted !== undefined || (ownBoards.length > 0 && boards.length > (claims.has(undefined) ? 1 : 0));
-  const folders = data.folders.filter(isOfBoards);
+  // No pod of a stopped application shows where its folders are.
+  const likelyBoards = wanted === undefined && claims.has(undefined) ? [] : ownBoards;
+  const placed = data.folders.map(({ path, boards }) => ({ path, boards: boards.length > 0 ? boards : likelyBoards }));
+  const folders = placed.filter(isOfBoards);
   const partOf = (board: string): DataPart => ({
     ...data,
     board,
@@ -95,7 +98,7 @@ async function splitData(session: ObjectSession, data: ApplicationData, wanted: 
   const shared = {
     ...data,
     claims: claims.get(undefined) ?? [],
-    folders: data.folders.filter((each) => !isOfBoards(each)),
+    folders: placed.filter((each) => !isOfBoards(each)),
   };
   return { shared, boards: new Map(names.map((board) => [board, partOf(board)])) };
 }

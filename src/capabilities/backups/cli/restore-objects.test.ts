@@ -55,7 +55,9 @@ async function run(line: string, failing: readonly string[] = [], refusedMethod?
   const said = await brambleCommand(line, {
     actions: { connect: async () => connectionTo(withBackups) },
     async meanwhile() {
-      for (const { metadata: { name } } of (await api.get(claimsPath)).body.items) {
+      for (const {
+        metadata: { name },
+      } of (await api.get(claimsPath)).body.items) {
         const text = await copying(name);
         if (text?.startsWith("restoring") !== true) continue;
         asked[name] = text.slice(-8);
@@ -547,7 +549,10 @@ it("points to `restore app/NAME` if a claim's name is that of an application", a
 describe("an application of which each board has its own claim", () => {
   const shops = ["s1", "s2", "s3", "s4"];
   const ofBoards = (id: string, boards: readonly string[]) => {
-    const backup = backupOf(id, boards.map((board) => `data.${board}`));
+    const backup = backupOf(
+      id,
+      boards.map((board) => `data.${board}`),
+    );
     return { ...backup, claims: backup.claims.map((saved, index) => ({ ...saved, board: boards[index] })) };
   };
 
@@ -573,14 +578,22 @@ describe("an application of which each board has its own claim", () => {
       const own = { name, labels: { ...labels, [ownBoardLabel]: board } };
       await send("POST", claimsPath, { metadata: own, spec: { ...claim, volumeName: name } });
     }
-    list = { backups: [ofBoards("0000000c", ["s1"]), ofBoards("0000000b", ["s1", "s3"]), ofBoards("0000000a", ["s1", "s2", "s3"])] };
+    list = {
+      backups: [
+        ofBoards("0000000c", ["s1"]),
+        ofBoards("0000000b", ["s1", "s3"]),
+        ofBoards("0000000a", ["s1", "s2", "s3"]),
+      ],
+    };
   });
 
   it("restores one board from its newest backup, or from a named one", async () => {
     const { code, out, asked } = await run("backup restore app/shop --board s2");
     expect([code, asked]).toEqual([0, { "data.s2": "0000000a" }]);
     expect(out).toContain("application/shop restored on s2");
-    expect((await run("backup restore app/shop --board s1 --backup 0000000b")).asked).toEqual({ "data.s1": "0000000b" });
+    expect((await run("backup restore app/shop --board s1 --backup 0000000b")).asked).toEqual({
+      "data.s1": "0000000b",
+    });
     expect((await run("backup restore claim data.s1")).asked).toEqual({ "data.s1": "0000000c" });
   });
 

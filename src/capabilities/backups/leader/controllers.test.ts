@@ -20,11 +20,22 @@ import { findRepositoryExposure } from "../../theft/leader/exposed-repository.ts
 import { formatCommandToUse } from "../../volumes/contract/data-instances.ts";
 import { beginChosenBranch, beginLineage, formatPosition } from "../../volumes/contract/position.ts";
 import { claimOperationsController } from "../../volumes/leader/operations/reconcile.ts";
-import { buildStateTags, findLastGroupBackup, findSavedClaim, parseBackups, wasRekeyedSince } from "../contract/backup-catalogue.ts";
+import {
+  buildStateTags,
+  findLastGroupBackup,
+  findSavedClaim,
+  parseBackups,
+  wasRekeyedSince,
+} from "../contract/backup-catalogue.ts";
 import { listBackupInstances } from "../contract/backup-reader.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { restoreAnnotations } from "../contract/restoring.ts";
-import { findBackupProblem, findBoardRepositoryProblem, findOlderBackupsProblem, findUnsavedBoardsProblem } from "./backup-troubles.ts";
+import {
+  findBackupProblem,
+  findBoardRepositoryProblem,
+  findOlderBackupsProblem,
+  findUnsavedBoardsProblem,
+} from "./backup-troubles.ts";
 import { pathRestoreController } from "./path-restore-controller.ts";
 import { claimRestoreController } from "./restore-controller.ts";
 import { backupScheduleController } from "./schedule-controller.ts";
@@ -946,7 +957,10 @@ describe("the boards' own claims", () => {
     const stringData = { "access-key-id": "all", "secret-access-key": "all", "secret-access-key.s2": "of s2" };
     await send("PATCH", "/api/v1/namespaces/kube-system/secrets/backups", { stringData });
     await createSchedule({ repository: "s3:https://s3.example/bucket/" });
-    const logins = saveJobs().map(({ job: { repository } }) => [repository.address, repository.credentials["secret-access-key"]]);
+    const logins = saveJobs().map(({ job: { repository } }) => [
+      repository.address,
+      repository.credentials["secret-access-key"],
+    ]);
     expect(logins.sort().slice(0, 2)).toEqual([
       ["s3:https://s3.example/bucket/board-s1", "all"],
       ["s3:https://s3.example/bucket/board-s2", "of s2"],
@@ -961,10 +975,17 @@ describe("the boards' own claims", () => {
     await passNights(3);
     const { lastBackupTime: since } = await status();
     await passNights(4, 5);
-    expect([(await reasons()).BackedUp, await trouble(), await unsavedTrouble()]).toEqual(["Saved", undefined, undefined]);
+    expect([(await reasons()).BackedUp, await trouble(), await unsavedTrouble()]).toEqual([
+      "Saved",
+      undefined,
+      undefined,
+    ]);
     expect(await message()).toContain("6 claims are saved; the own claims of s2 are not");
     expect((await status()).boards).toEqual([{ name: "s2", reason: "BoardOffline", since, time }]);
-    expect(["data.s1", "data.s2"].map(historyOf)).toEqual([[5, 4], [2, 1]]);
+    expect(["data.s1", "data.s2"].map(historyOf)).toEqual([
+      [5, 4],
+      [2, 1],
+    ]);
     expect(shops.map((board) => boards.ownSnapshots.get(board)?.length)).toEqual([4, 4, 4]);
 
     await passNights(6);
@@ -977,7 +998,11 @@ describe("the boards' own claims", () => {
     await setConnected("s2", true);
     await pass();
     expect(saveJobs().map(({ node }) => node)).toEqual(["s2"]);
-    expect([historyOf("data.s2"), (await status()).boards, await unsavedTrouble()]).toEqual([[6, 2], undefined, undefined]);
+    expect([historyOf("data.s2"), (await status()).boards, await unsavedTrouble()]).toEqual([
+      [6, 2],
+      undefined,
+      undefined,
+    ]);
   });
 
   it("that catch up one by one push out no night's backup of a deleted claim", async () => {
@@ -1036,7 +1061,10 @@ describe("the boards' own claims", () => {
     boards.damaged.add("s2");
     await createSchedule();
     await passNights(2, 3);
-    expect(["data.s1", "data.s2"].map(historyOf)).toEqual([[3, 2], [3, 2, 1]]);
+    expect(["data.s1", "data.s2"].map(historyOf)).toEqual([
+      [3, 2],
+      [3, 2, 1],
+    ]);
     expect(await reasons()).toEqual({ BackedUp: "Saved", Readable: "Checked" });
     expect(findBoardRepositoryProblem(await readSchedule())).toMatchObject({ advice: "it is damaged" });
     boards.damaged.clear();

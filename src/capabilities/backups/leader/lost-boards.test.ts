@@ -258,7 +258,12 @@ it("lets a board's own claim wait for its board, and gives the heir no older fol
   const metadata = { labels: { "bramble.io/own-board": "lost" } };
   const claim = objectOf("PersistentVolumeClaim", "data.lost", { spec: { volumeName: "lost" } }, metadata);
   const volume = { ...volumeOn("lost"), spec: { claimRef: { namespace: "shop", name: "data.lost" } } };
-  const claims = ["data", "other"].map((name) => ({ claim: `lost:/var/lib/bramble-compose/shop/${name}`, snapshot: "0000000c", files: 1, bytes: 1 }));
+  const claims = ["data", "other"].map((name) => ({
+    claim: `lost:/var/lib/bramble-compose/shop/${name}`,
+    snapshot: "0000000c",
+    files: 1,
+    bytes: 1,
+  }));
   const backup = { ...fleet.backup, claims };
   const { ownBoards, folders } = planLostBoardRemoval(
     { ...objects, claims: [claim], volumes: [volume] },

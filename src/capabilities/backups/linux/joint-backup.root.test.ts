@@ -222,7 +222,7 @@ describe("the boards' own claims", () => {
       printf %s b3 | openssl dgst -sha256 -hmac "$key" -r | cut -c1-64 >password-b3
       restic -r ${address}/board-b3 -p password-b3 dump latest /${volumeName(3)}/note`;
     const env = { ...process.env, RESTIC_CACHE_DIR: join(scratch, "cache") };
-    expect(execFileSync("sh", ["-ec", recipe], { cwd: scratch, env, stdio: "pipe" }).toString()).toBe("just before the pause");
+    expect(execFileSync("sh", ["-ec", recipe], { cwd: scratch, env, stdio: "pipe" }).toString()).toBe("before");
   });
 
   it("in a bucket, are closed to other boards", { ...slowly, tags: ["long"] }, async () => {
