@@ -39,6 +39,7 @@ export const backedUpCondition = "BackedUp";
 export const exposedReason = "RepositoryExposed";
 /** Reasons for which a board's own claims are not saved. None of them fails the run. */
 export const offlineReason = "BoardOffline";
+export const unfinishedReason = "Unfinished";
 export const meteredReason = "Metered";
 export const removedReason = "BoardRemoved";
 /** The result of the last check of the repository. */
@@ -144,7 +145,7 @@ const boardStatusSchema = define(
   "A board whose own claims are not all saved, or whose repository has a problem.",
   { name: requiredText, reason: text, since: time, time, repositoryProblem: text, isDamaged: flag },
   {
-    reason: `Why the last run did not save them: \`${offlineReason}\`, \`${meteredReason}\`, \`${removedReason}\`, or the reason of one of its claims.`,
+    reason: `Why the last run did not save them: \`${offlineReason}\`, \`${unfinishedReason}\`, \`${meteredReason}\`, \`${removedReason}\`, or the reason of one of its claims.`,
     since: "The first of the runs that have missed it.",
     time: "The time of the oldest backup on which its unsaved claims depend. Absent if one has no backup.",
     repositoryProblem: "Why its repository has failed its check, or still has old backups.",

@@ -4,7 +4,9 @@ import type { Namespace } from "../../../api/kinds/namespace.ts";
 import type { Node } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { findCondition, withCondition } from "../../../api/meta/condition.ts";
+import type { DataUsers } from "../../volumes/contract/data-users.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { findCondition, isConditionTrue, withCondition } from "../../../api/meta/condition.ts";
 import { formatTime, parseTime } from "../../../api/meta/time.ts";
 import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
@@ -14,7 +16,6 @@ import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { epochMs } from "../../../lib/dates.ts";
 import type { DataUsers } from "../../volumes/contract/data-users.ts";
-import { inParallel } from "../../../lib/in-parallel.ts";
 import { restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
   type Backup,
@@ -53,10 +54,11 @@ import {
 } from "../contract/source-entries.ts";
 import { computeOrderFields, describeSuspectTimes } from "./backup-times.ts";
 import { BoardRepositories } from "./board-repositories.ts";
+import { saveInTurns } from "./board-turns.ts";
 import { findBackupsOfFormerData } from "./former-data.ts";
 import { describePosition, GroupSaver } from "./group-saver.ts";
 import { listUnsavedBoards, ownBoardOfGroup } from "./own-boards.ts";
-import { isCheckDue, isDueByClock, notPrunedReason, type Scope } from "./plan.ts";
+import { isCheckDue, isDueByClock, notPrunedReason, planRun, type Scope } from "./plan.ts";
 import type { BackupPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
 import { planRemoval, type Removal } from "./retention.ts";
@@ -86,9 +88,6 @@ export interface RunContext {
 }
 
 const listMsMax = 600_000;
-/** A slow board takes one place, so the others go on. More would only divide the repository's link. */
-const boardsAtOnceMax = 8;
-const reportGapMs = 30_000;
 
 export class BackupRun {
   readonly #context: RunContext;
@@ -270,20 +269,28 @@ export class BackupRun {
       await saver.save(group);
     }
     const boards = [...planned.keys()].filter((board) => board !== undefined);
+    const save = async (board: string, ended: AbortSignal) => {
+      for (const group of this.#rereadGroups(planned.get(board))) await saver.saveOwn(board, group, ended);
+    };
+    const isConnected = (board: string) => isConditionTrue(nodes.get(board)?.status.conditions, "Ready");
+    const away = boards.filter((board) => !isConnected(board));
     const due = new Set(boards.filter((board) => planned.get(board)?.some((group) => saver.isDue(group))));
-    let doneCount = 0;
-    let reportedMs = Number.NEGATIVE_INFINITY;
-    await inParallel(boards, boardsAtOnceMax, async (board) => {
-      // Each report writes the whole status, which has every claim.
-      if (due.has(board) && clock.monotonicMs() - reportedMs >= reportGapMs) {
-        reportedMs = clock.monotonicMs();
-        await this.#reportStep(`saving the boards' own claims (${doneCount} of ${due.size} done)`);
-      }
-      for (const group of this.#rereadGroups(planned.get(board))) await saver.saveOwn(board, group);
-      if (due.has(board)) doneCount += 1;
+    // This only carries the entries of the other boards over.
+    for (const board of boards) if (!due.has(board)) await save(board, this.#context.signal);
+    await saveInTurns([...due], {
+      clock,
+      save,
+      isAwaited: () => saver.saved.length > 0 || away.some(isConnected) || this.#isWholeRunWaiting(),
+      report: (step) => this.#reportStep(step),
     });
     const listKeys = (board: string) => (planned.get(board) ?? []).flat().map(({ key }) => key);
     return { saver, keysByBoard: new Map(boards.map((board) => [board, listKeys(board)])) };
+  }
+
+  #isWholeRunWaiting(): boolean {
+    const { current, clock, timeZone, ports } = this.#context;
+    const due = planRun(current() ?? this.#schedule, undefined, epochMs(clock.now()), timeZone, ports.rekey);
+    return this.#scope === "rest" && due === "all";
   }
 
   /** Rereads each group's claims just before it is saved, because the run may have begun hours ago. */

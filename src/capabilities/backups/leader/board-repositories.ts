@@ -1,14 +1,12 @@
 /** Checks the boards' repositories, and removes their old snapshots. A failure concerns only its own board. */
 
 import { inParallel } from "../../../lib/in-parallel.ts";
-import { type BackupOwner, describeUnreadableSnapshots, ownerTag, shortId } from "../contract/backup-catalogue.ts";
+import { type BackupOwner, describeUnreadableSnapshots, ownerTag, type SnapshotList, shortId } from "../contract/backup-catalogue.ts";
 import { BackupError, catchBackupError } from "../contract/backup-jobs.ts";
-import type { BackedUpBoard } from "../contract/backup-schedule.ts";
+import { type BackedUpBoard, unfinishedReason } from "../contract/backup-schedule.ts";
 import { type RepositorySession, repositoryJobsMax } from "./repository-session.ts";
 
 type Finding = Pick<BackedUpBoard, "repositoryProblem" | "isDamaged">;
-
-const listMsMax = 600_000;
 
 /** What is known about the boards' repositories during one run. */
 export class BoardRepositories {
@@ -16,9 +14,12 @@ export class BoardRepositories {
   readonly #findings: Map<string, Finding>;
   /** The boards whose check has failed in this run. */
   readonly #unchecked = new Set<string>();
+  /** Pruning would delete what these boards have uploaded so far. */
+  readonly #unfinished: ReadonlySet<string>;
 
   constructor(session: RepositorySession, known: readonly BackedUpBoard[]) {
     this.#session = session;
+    this.#unfinished = new Set(known.filter(({ reason }) => reason === unfinishedReason).map(({ name }) => name));
     this.#findings = new Map(
       known
         .filter(({ repositoryProblem }) => repositoryProblem !== undefined)
@@ -41,7 +42,7 @@ export class BoardRepositories {
       const readsAll = this.#findings.get(board)?.isDamaged === true;
       const failure = await catchBackupError(async () => {
         using own = await this.#session.ofBoard(board);
-        await own.runOnRepositoryBoard({ type: "check", readsAll });
+        if ((await this.#open(own)) !== undefined) await own.runOnRepositoryBoard({ type: "check", readsAll });
       });
       if (failure !== undefined) this.#unchecked.add(board);
       this.#note(board, failure, readsAll || failure?.reason === "CheckFailed");
@@ -68,12 +69,7 @@ export class BoardRepositories {
 
   async #prune(owner: BackupOwner, board: string, needed: ReadonlySet<string>): Promise<void> {
     using own = await this.#session.ofBoard(board);
-    const list = await own.list(listMsMax).catch((thrown: unknown) => {
-      const isGone = thrown instanceof BackupError && thrown.reason === "RepositoryMissing";
-      if (isGone && needed.size === 0) return undefined;
-      throw thrown;
-    });
-    if (list === undefined) return;
+    const list = (await this.#open(own)) ?? { snapshots: [] };
     const unreadable = describeUnreadableSnapshots(list);
     if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
     const ids = list.snapshots.filter(({ tags }) => tags?.includes(ownerTag(owner))).map(({ id }) => shortId(id));
@@ -87,7 +83,18 @@ export class BoardRepositories {
       );
   }
 
-  async #forEach(boards: readonly string[], work: (board: string) => Promise<void>): Promise<void> {
+  /** Also removes stale locks. Returns undefined if there is no repository. */
+  async #open(own: RepositorySession): Promise<SnapshotList | undefined> {
+    try {
+      return (await own.runOnRepositoryBoard({ type: "open", mayCreate: false })).result;
+    } catch (thrown) {
+      if (thrown instanceof BackupError && thrown.reason === "RepositoryMissing") return undefined;
+      throw thrown;
+    }
+  }
+
+  async #forEach(all: readonly string[], work: (board: string) => Promise<void>): Promise<void> {
+    const boards = all.filter((board) => !this.#unfinished.has(board));
     this.#session.expectBoards(boards);
     await inParallel(boards, repositoryJobsMax, work);
   }
@@ -95,6 +102,8 @@ export class BoardRepositories {
   #note(board: string, failure: BackupError | undefined, isDamaged: boolean): void {
     // That is the repository board, so it says nothing about this repository.
     if (failure?.reason === "BoardAway") throw failure;
+    // A board that was cut off while it saved has left its lock. That is stale by a later run.
+    if (failure?.reason === "Locked") return;
     if (failure === undefined) this.#findings.delete(board);
     else this.#findings.set(board, { repositoryProblem: failure.message, ...(isDamaged && { isDamaged }) });
   }

@@ -1043,6 +1043,27 @@ describe("the boards' own claims", () => {
     expect(jobsOf("derivePasswords")).toHaveLength(1);
   });
 
+  it("of a slow board keep the backup of the others waiting for half an hour, and go on afterwards", async () => {
+    const link = Promise.withResolvers<void>();
+    boards.beforeJob = async (node) => (node === "s1" ? link.promise : undefined);
+    await createSchedule();
+    await pass(29 * minuteMs);
+    expect(historyOf("data.s2")).toEqual([]);
+    await pass(minuteMs);
+    expect([historyOf("data.s2"), (await status()).boards]).toMatchObject([[1], [{ name: "s1", reason: "Unfinished" }]]);
+
+    // Alone, it takes as long as it needs, but not beyond the next scheduled run.
+    await pass(45 * minuteMs);
+    expect((await status()).running).toContain("(0 of 1 done)");
+    await passNights(2);
+    await pass(minuteMs);
+    await pass(30 * minuteMs);
+    expect(historyOf("data.s2")).toEqual([2, 1]);
+    link.resolve();
+    await pass(minuteMs);
+    expect([historyOf("data.s1"), (await status()).boards]).toEqual([[2], undefined]);
+  });
+
   it("are left out and listed if their board is metered or removed", async () => {
     await send("PATCH", "/api/v1/nodes/s1", { metadata: { annotations: { "bramble.io/metered": "true" } } });
     await api.send("DELETE", "/api/v1/nodes/s3");

@@ -13,10 +13,10 @@ import {
   type SavedClaim,
 } from "../contract/backup-catalogue.ts";
 import { BackupError, isTooOldForGroupBackups } from "../contract/backup-jobs.ts";
-import { type BackedUpSource, type BackupSchedule, offlineReason } from "../contract/backup-schedule.ts";
+import type { BackedUpSource, BackupSchedule } from "../contract/backup-schedule.ts";
 import type { Entries } from "../contract/source-entries.ts";
 import { explainLeftOut, ownBoardOfflineError } from "./own-boards.ts";
-import { isRetriableFailure, type Scope } from "./plan.ts";
+import { awaitsCatchUp, isRetriableFailure, type Scope } from "./plan.ts";
 import type { RepositorySession } from "./repository-session.ts";
 import { describeApart } from "./run-messages.ts";
 import type { GroupSave, SaveOutcome } from "./save-claim.ts";
@@ -64,7 +64,7 @@ export class GroupSaver {
   }
 
   /** Saves a group of the board's own claims, if it is due. It is no failure if the board is away. */
-  async saveOwn(board: string, group: readonly Source[]): Promise<void> {
+  async saveOwn(board: string, group: readonly Source[], signal: AbortSignal): Promise<void> {
     const { schedule, nodes } = this.#context;
     const outcomes = new Map<string, SaveOutcome>();
     for (const source of this.isDue(group) ? group : []) {
@@ -72,7 +72,7 @@ export class GroupSaver {
       if (cause !== undefined) outcomes.set(source.key, cause);
     }
     const wanted = group.filter(({ key }) => !outcomes.has(key));
-    const result = this.isDue(wanted) ? await this.#saveOnBoards(wanted) : undefined;
+    const result = this.isDue(wanted) ? await this.#saveOnBoards(wanted, signal) : undefined;
     for (const [key, outcome] of result?.outcomes ?? [])
       outcomes.set(
         key,
@@ -86,10 +86,10 @@ export class GroupSaver {
   /** Whether the last run has left this one for a retry. */
   #isPending({ key }: Source): boolean {
     const reason = this.#context.known.get(key)?.reason;
-    return reason === offlineReason || isRetriableFailure(reason);
+    return awaitsCatchUp(reason) || isRetriableFailure(reason);
   }
 
-  #saveOnBoards(group: readonly Source[]): Promise<GroupOutcome> {
+  #saveOnBoards(group: readonly Source[], signal?: AbortSignal): Promise<GroupOutcome> {
     const { session, schedule, scope, owner, startMs, nodes, known, ownBoards } = this.#context;
     const { spec, metadata } = schedule;
     const members = group.map((source) => {
@@ -109,7 +109,7 @@ export class GroupSaver {
         const node = nodes.get(board);
         const isOlderBoard = node !== undefined && isTooOldForGroupBackups(node);
         const due = needsAll && isOlderBoard ? own.filter((member) => failed.includes(member)) : own;
-        return { spec, members: due, needsAll, isOlderBoard, allowsEmptyPaths, hasOwnRepository: ownBoards.has(board) };
+        return { spec, members: due, needsAll, isOlderBoard, allowsEmptyPaths, hasOwnRepository: ownBoards.has(board), signal };
       },
     );
     return saveOnBoards(session, parts);

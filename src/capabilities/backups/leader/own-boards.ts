@@ -11,15 +11,17 @@ import {
   meteredReason,
   offlineReason,
   removedReason,
+  unfinishedReason,
 } from "../contract/backup-schedule.ts";
 import { listsFormerFolder } from "../contract/former-folder-keys.ts";
 import type { Entries } from "../contract/source-entries.ts";
-import { isFailure } from "./plan.ts";
+import { awaitsCatchUp, isFailure } from "./plan.ts";
 import type { Source } from "./sources.ts";
 
 const boardsNamedMax = 5;
 
 export const ownBoardOfflineError = new BackupError(offlineReason, "its board is not connected");
+export const unfinishedError = new BackupError(unfinishedReason, "its board is slow, and goes on in a further run");
 const removedError = new BackupError(removedReason, "its board is no longer in the fleet");
 const meteredError = new BackupError(meteredReason, "its board is metered");
 
@@ -42,7 +44,7 @@ export function explainLeftOut(
 
 /** Whether the data should have been saved, and was not. */
 export function isMissed(reason: string | undefined): boolean {
-  return reason === offlineReason || isFailure(reason);
+  return awaitsCatchUp(reason) || isFailure(reason);
 }
 
 /** Lists the boards whose own data is not all saved. What `before` says about their repositories stays. */
@@ -76,6 +78,7 @@ export function describeUnsavedBoards(boards: readonly BackedUpBoard[]): string[
   };
   return [
     describe(offlineReason, "a board that is not connected is saved when it returns"),
+    describe(unfinishedReason, "a slow board goes on in a further run"),
     describe(meteredReason, "a metered board is saved only with spec.includeMetered"),
     describe(removedReason, "a board that is no longer in the fleet keeps its earlier backups"),
   ].flat();

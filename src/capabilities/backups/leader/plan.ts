@@ -11,6 +11,7 @@ import {
   offlineReason,
   readableCondition,
   removedReason,
+  unfinishedReason,
 } from "../contract/backup-schedule.ts";
 
 /** Reasons of `BackedUp`: a backup was made, but some claims are not in it, or old backups were not removed. */
@@ -21,7 +22,9 @@ export const notPrunedReason = "NotPruned";
 export const restoringReason = "Restoring";
 export const byHandReason = "CreatedByHand";
 export const notCreatedReason = "NotCreatedYet";
-const harmlessReasons = [restoringReason, byHandReason, notCreatedReason, offlineReason, meteredReason, removedReason];
+/** The reasons for which a run leaves a board's own claims out, and still succeeds. */
+export const boardReasons = [offlineReason, unfinishedReason, meteredReason, removedReason];
+const harmlessReasons = [restoringReason, byHandReason, notCreatedReason, ...boardReasons];
 
 /** What a run covers: `all`, or only the `rest` that the last run did not finish. */
 export type Scope = "all" | "rest";
@@ -65,7 +68,7 @@ export function planRun(
 }
 
 /**
- * Whether a board that the last run has missed is back. `earlier` counts such runs since the last complete one: the gaps
+ * Whether a board that the last run has missed is connected. `earlier` counts such runs since the last complete one: the gaps
  * between them grow, so that boards which return one by one share a backup.
  */
 export function isCatchUpDue(
@@ -79,7 +82,7 @@ export function isCatchUpDue(
   // A run that has failed as a whole is repeated as a whole. A catch-up would hide that failure.
   const { status: isSaved, reason = "" } = findCondition(status.conditions, backedUpCondition) ?? {};
   if (isSaved !== "True" && ![claimsFailedReason, notPrunedReason, exposedReason].includes(reason)) return false;
-  return status.boards?.some(({ name, reason }) => reason === offlineReason && isConnected(name)) === true;
+  return status.boards?.some(({ name, reason }) => awaitsCatchUp(reason) && isConnected(name)) === true;
 }
 
 /** Whether the schedule itself calls for a backup now, whatever else may have started the run. */
@@ -91,6 +94,10 @@ export function isDueByClock(schedule: BackupSchedule, nowMs: number, timeZone: 
 
 function isDueSince({ spec }: BackupSchedule, sinceMs: number, nowMs: number, timeZone: TimeZone): boolean {
   return sinceMs > nowMs + hourMs || (nextScheduledMs(spec, timeZone, sinceMs) ?? Number.POSITIVE_INFINITY) <= nowMs;
+}
+
+export function awaitsCatchUp(reason: string | undefined): boolean {
+  return reason === offlineReason || reason === unfinishedReason;
 }
 
 export function isFailure(reason: string | undefined): boolean {

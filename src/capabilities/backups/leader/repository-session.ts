@@ -91,12 +91,12 @@ export class RepositorySession implements Disposable {
   }
 
   /** Returns a session for the repository of one board. Its jobs carry nothing that opens another repository. */
-  async ofBoard(board: string): Promise<RepositorySession> {
+  async ofBoard(board: string, signal = this.#signal): Promise<RepositorySession> {
     this.expectBoards([board]);
     const password = (await this.#passwords.get(board)?.()) ?? "";
     const main = { ...this.#repository, credentials: this.#shared.readCredentials(board) };
     const repository = toBoardRepository(main, board, password);
-    return new RepositorySession(this.repositoryBoard, repository, this.#shared, this.#signal);
+    return new RepositorySession(this.repositoryBoard, repository, this.#shared, AbortSignal.any([this.#signal, signal]));
   }
 
   /** Opens a board's repository for saving, or creates it. Returns the snapshots that it had when it was first opened. */

@@ -1,11 +1,11 @@
 /** The messages about claims and paths in a schedule's condition. Pure. */
 
 import { BackupError } from "../contract/backup-jobs.ts";
-import { type BackedUpBoard, meteredReason, offlineReason, removedReason } from "../contract/backup-schedule.ts";
+import type { BackedUpBoard } from "../contract/backup-schedule.ts";
 import { parsePathKey } from "../contract/path-key.ts";
 import { describeClaimOrPath, type Entries } from "../contract/source-entries.ts";
 import { describeUnsavedBoards } from "./own-boards.ts";
-import { claimsFailedReason, isFailure } from "./plan.ts";
+import { boardReasons, claimsFailedReason, isFailure } from "./plan.ts";
 
 export function summarizeSaveFailures(entries: Entries): BackupError | undefined {
   const [first, ...others] = Array.from(entries).filter(([, { reason }]) => isFailure(reason));
@@ -20,8 +20,7 @@ export function describeApart(cause: string): string {
 }
 
 export function describeSuccessfulRun(entries: Entries, boards: readonly BackedUpBoard[]): string {
-  const ofBoards = [offlineReason, meteredReason, removedReason];
-  const left = Array.from(entries).filter(([, { reason }]) => reason !== undefined && !ofBoards.includes(reason));
+  const left = Array.from(entries).filter(([, { reason }]) => reason !== undefined && !boardReasons.includes(reason));
   const saved = Array.from(entries).filter(([, { reason }]) => reason === undefined);
   const paths = saved.filter(([key]) => parsePathKey(key) !== undefined).length;
   const claims = formatCount(saved.length - paths, "claim");

@@ -40,6 +40,8 @@ export interface GroupSave {
   readonly allowsEmptyPaths: boolean;
   /** The board saves into its own repository. */
   readonly hasOwnRepository: boolean;
+  /** Ends a job on that repository. Its reason is the outcome. */
+  readonly signal?: AbortSignal | undefined;
   /** Set if other boards save the rest of the group in the same pause. */
   readonly meet?: Meet;
 }
@@ -98,12 +100,12 @@ async function runSaveJob(
   main: RepositorySession,
   board: string,
   wanted: GroupMember[],
-  { spec, needsAll, meet, isOlderBoard, hasOwnRepository }: GroupSave,
+  { spec, needsAll, meet, isOlderBoard, hasOwnRepository, signal }: GroupSave,
 ): Promise<JobResult<"saveGroup">> {
   const pauseMsMax = spec.maxPauseSeconds * 1_000;
   try {
     const present = hasOwnRepository ? await main.openBoard(board) : undefined;
-    using own = hasOwnRepository ? await main.ofBoard(board) : undefined;
+    using own = hasOwnRepository ? await main.ofBoard(board, signal) : undefined;
     const session = own ?? main;
     // restic refuses a parent that is missing, as in a repository that was deleted.
     const members = wanted.map((each) =>

@@ -51,7 +51,6 @@ export class SimulatedBoards implements BoardStreams {
     signal?.addEventListener("abort", () => outcome.resolve(undefined));
     void outcome.promise.then(() => asked.resolve(false));
     const serve = async (job: BackupJob) => {
-      await this.beforeJob(node, job);
       if (job.type !== "restoreClaim" || this.failures.has(job.type)) return this.#runJob(node, job);
       await this.duringRestore(node, "fetched");
       asked.resolve(job.asksFirst === true);
@@ -65,7 +64,8 @@ export class SimulatedBoards implements BoardStreams {
         if (channel === 2) allowed.resolve(true);
         if (channel !== 0) return;
         const job = backupJobSchema.parse(JSON.parse(new TextDecoder().decode(bytes)));
-        outcome.resolve(serve(job).catch(() => undefined));
+        await this.beforeJob(node, job);
+        if (signal?.aborted !== true) outcome.resolve(serve(job).catch(() => undefined));
       },
       async *read(channel) {
         if (channel === 2 && (await asked.promise)) yield Uint8Array.of(1);
