@@ -1,6 +1,6 @@
 /**
- * A global service keeps notes in a named volume on two boards. One board gets its backup back, then a new card, and at
- * last the whole fleet is lost. No note may reach the other board.
+ * A global service keeps notes in a named volume on two boards. One board gets its backup back, then the namespace, and
+ * at last the whole fleet. No note may reach the other board's pod.
  *
  * @module-tag long
  */
@@ -78,6 +78,20 @@ it("restores one board, and leaves the other one's pod and data alone", async ()
   await expectNote("b2", "saved-on-b2");
   await expectNote("b1", "later");
   expect(await podOf("b1")).toBe(untouched);
+}, 600_000);
+
+it("restores one board's data beside it on another, into a claim that belongs to no board", async () => {
+  expect(await bramble("backup restore claim data.b2 --beside --to b1")).toMatch(
+    /data.b2-backup-\w+ is restored.* on b1/,
+  );
+  expect(await kubectl("get pvc -l bramble.io/own-board -o name")).not.toContain("backup");
+}, 600_000);
+
+it("brings the deleted application back with its namespace, each claim on its board", async () => {
+  await kubectl("delete daemonsets --all");
+  await kubectl("delete pvc --all");
+  await bramble("backup restore namespace default");
+  for (const board of ["b1", "b2"]) await expectNote(board, `saved-on-${board}`);
 }, 600_000);
 
 it("goes on without a board that is off", async () => {

@@ -1,7 +1,13 @@
 /** Checks the boards' repositories, and removes their old snapshots. A failure concerns only its own board. */
 
 import { inParallel } from "../../../lib/in-parallel.ts";
-import { type BackupOwner, describeUnreadableSnapshots, ownerTag, type SnapshotList, shortId } from "../contract/backup-catalogue.ts";
+import {
+  type BackupOwner,
+  describeUnreadableSnapshots,
+  ownerTag,
+  type SnapshotList,
+  shortId,
+} from "../contract/backup-catalogue.ts";
 import { BackupError, catchBackupError } from "../contract/backup-jobs.ts";
 import { type BackedUpBoard, unfinishedReason } from "../contract/backup-schedule.ts";
 import { type RepositorySession, repositoryJobsMax } from "./repository-session.ts";

@@ -1050,7 +1050,10 @@ describe("the boards' own claims", () => {
     await pass(29 * minuteMs);
     expect(historyOf("data.s2")).toEqual([]);
     await pass(minuteMs);
-    expect([historyOf("data.s2"), (await status()).boards]).toMatchObject([[1], [{ name: "s1", reason: "Unfinished" }]]);
+    expect([historyOf("data.s2"), (await status()).boards]).toMatchObject([
+      [1],
+      [{ name: "s1", reason: "Unfinished" }],
+    ]);
 
     // Alone, it takes as long as it needs, but not beyond the next scheduled run.
     await pass(45 * minuteMs);

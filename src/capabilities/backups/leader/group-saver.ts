@@ -109,7 +109,15 @@ export class GroupSaver {
         const node = nodes.get(board);
         const isOlderBoard = node !== undefined && isTooOldForGroupBackups(node);
         const due = needsAll && isOlderBoard ? own.filter((member) => failed.includes(member)) : own;
-        return { spec, members: due, needsAll, isOlderBoard, allowsEmptyPaths, hasOwnRepository: ownBoards.has(board), signal };
+        return {
+          spec,
+          members: due,
+          needsAll,
+          isOlderBoard,
+          allowsEmptyPaths,
+          hasOwnRepository: ownBoards.has(board),
+          signal,
+        };
       },
     );
     return saveOnBoards(session, parts);

@@ -96,7 +96,12 @@ export class RepositorySession implements Disposable {
     const password = (await this.#passwords.get(board)?.()) ?? "";
     const main = { ...this.#repository, credentials: this.#shared.readCredentials(board) };
     const repository = toBoardRepository(main, board, password);
-    return new RepositorySession(this.repositoryBoard, repository, this.#shared, AbortSignal.any([this.#signal, signal]));
+    return new RepositorySession(
+      this.repositoryBoard,
+      repository,
+      this.#shared,
+      AbortSignal.any([this.#signal, signal]),
+    );
   }
 
   /** Opens a board's repository for saving, or creates it. Returns the snapshots that it had when it was first opened. */
