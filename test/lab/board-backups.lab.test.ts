@@ -111,7 +111,13 @@ it("after the loss of both cards, gives each new board the data of its name", as
   const first = boardNamed(lab.record, "b1");
   await lab.start("b1");
   const restore = `backup restore fleet ${source} --name b1 --address ${first.address}`;
-  const said = await runLongCommand([...enterBoard(lab.record, first), brambleProgram, ...restore.split(" ")]);
+  const said = await runLongCommand([
+    "timeout",
+    "180",
+    ...enterBoard(lab.record, first),
+    brambleProgram,
+    ...restore.split(" "),
+  ]);
   expect(said).toContain("The own claims of b1, b2 each wait for a board of that name");
   await startBramble(lab.record, first);
   await expectNote("b1", "saved-alone");

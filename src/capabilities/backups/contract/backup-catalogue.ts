@@ -75,6 +75,8 @@ const backupSchema = z.object({
   run: z.enum(["scheduled", "extra"]).optional(),
   /** True if it only completes an earlier run, with the own claims of boards that this has missed. */
   isCatchUp: z.boolean().optional(),
+  /** The boards whose own claims the run has not all saved. Their last earlier backups stay as long as this one. */
+  missed: z.array(z.string()).optional(),
 });
 export type Backup = z.infer<typeof backupSchema>;
 export type BackupOwner = Pick<Backup, "fleet" | "authority" | "schedule">;
@@ -112,6 +114,7 @@ export function buildStateTags(
     misdated = [],
     run,
     isCatchUp,
+    missed = [],
   }: Omit<Backup, "id" | "timeMs" | "claims" | keyof BackupOwner> = {},
 ): string[] {
   return [
@@ -131,6 +134,7 @@ export function buildStateTags(
     ...misdated.map((uid) => `misdated=${uid}`),
     ...(run === undefined ? [] : [`run=${run}`]),
     ...(isCatchUp === true ? ["catch-up"] : []),
+    ...missed.map((board) => `missed=${board}`),
   ];
 }
 
@@ -229,6 +233,7 @@ export function parseBackups(snapshots: readonly ResticSnapshot[]): Backup[] {
     const [, stateTime] = matches(/^state-of=(\d+)$/)[0] ?? [];
     const [, rekey] = matches(/^rekey=(\w+)$/)[0] ?? [];
     const misdated = matches(/^misdated=(.+)$/).map(([, uid = ""]) => uid);
+    const missed = matches(/^missed=(.+)$/).map(([, board = ""]) => board);
     const run = backupSchema.shape.run.safeParse(matches(/^run=(\w+)$/)[0]?.[1]).data;
     const backup = { id: shortId(id), timeMs: Date.parse(time), fleet, authority, schedule, claims, groups };
     return [
@@ -242,6 +247,7 @@ export function parseBackups(snapshots: readonly ResticSnapshot[]): Backup[] {
         ...(misdated.length > 0 && { misdated }),
         ...(run !== undefined && { run }),
         ...(tags.includes("catch-up") && { isCatchUp: true }),
+        ...(missed.length > 0 && { missed }),
       },
     ];
   });

@@ -182,6 +182,7 @@ export class BackupRun {
     const { entries, saved, groups, ownGroups, apart } = saver;
     for (const [key, entry] of entries)
       entries.set(key, { ...entry, olderBackup: this.#findOlderBackup(key, known.get(key)) });
+    const boards = listUnsavedBoards(keysByBoard, entries, this.#status.boards ?? [], formatTime(this.#startMs));
     if (this.#scope === "all" || saved.length > 0) {
       await this.#reportStep("saving the fleet's state");
       const { parts, keys } = await this.#takeState(session, earlier);
@@ -196,6 +197,7 @@ export class BackupRun {
           misdated,
           run: this.#classifyRun(earlier),
           isCatchUp: this.#scope === "rest" && inBoards.length > 0,
+          missed: boards.flatMap(({ name, reason }) => (reason === undefined || this.#scope === "rest" ? [] : name)),
           stateTimeMs: this.#stateTimeMs,
           ...computeOrderFields(earlier, this.#startMs),
         }),
@@ -212,7 +214,7 @@ export class BackupRun {
       };
     }
     this.#status = { ...this.#status, ...toStatusLists(entries) };
-    this.#setBoards(listUnsavedBoards(keysByBoard, entries, this.#status.boards ?? [], formatTime(this.#startMs)));
+    this.#setBoards(boards);
     const message = "no pod uses it";
     this.#unusedPaths = new Map(
       Array.from(listSavedPaths(this.#schedule.spec, earlier))

@@ -67,6 +67,7 @@ async function listOwnBackups(sources: OperationSources, namespace: string, body
     claims: backup.claims.filter(({ claim }) => isOwn(claim)),
     groups: backup.groups?.map((group) => group.filter(isOwn)).filter((group) => group.length > 0),
     apart: backup.apart?.filter(isOwn),
+    missed: undefined,
     misdated: backup.misdated?.filter((uid) => uid === metadata.uid),
   });
   // Hides backups of other fleets that use this repository, except those that a restore has allowed.

@@ -975,7 +975,7 @@ describe("the boards' own claims", () => {
     await passNights(3);
     const { lastBackupTime: since } = await status();
     await passNights(4, 5);
-    expect([(await reasons()).BackedUp, await trouble(), await unsavedTrouble()]).toEqual([
+    expect([(await reasons())["BackedUp"], await trouble(), await unsavedTrouble()]).toEqual([
       "Saved",
       undefined,
       undefined,
@@ -1003,6 +1003,20 @@ describe("the boards' own claims", () => {
       undefined,
       undefined,
     ]);
+  });
+
+  it("that are deleted after a long absence keep their last backup for as long as any deleted claim", async () => {
+    await createSchedule();
+    await setConnected("s2", false);
+    await passNights(2, 3, 4);
+    for (const name of ["data.s2", "logs.s2"]) {
+      await send("PATCH", `${claimsPath}/${name}`, { metadata: { finalizers: null } });
+      await api.send("DELETE", `${claimsPath}/${name}`);
+    }
+    await passNights(5);
+    expect(historyOf("data.s2")).toEqual([1]);
+    await passNights(6);
+    expect([historyOf("data.s2"), boards.ownSnapshots.get("s2")]).toEqual([[], []]);
   });
 
   it("that catch up one by one push out no night's backup of a deleted claim", async () => {
@@ -1071,7 +1085,7 @@ describe("the boards' own claims", () => {
     await send("PATCH", "/api/v1/nodes/s1", { metadata: { annotations: { "bramble.io/metered": "true" } } });
     await api.send("DELETE", "/api/v1/nodes/s3");
     await createSchedule();
-    expect([(await reasons()).BackedUp, saveJobs().map(({ node }) => node)]).toEqual(["Saved", ["s2"]]);
+    expect([(await reasons())["BackedUp"], saveJobs().map(({ node }) => node)]).toEqual(["Saved", ["s2"]]);
     expect((await status()).boards).toEqual([
       { name: "s1", reason: "Metered" },
       { name: "s3", reason: "BoardRemoved" },

@@ -43,7 +43,7 @@ export function explainLeftOut(
 }
 
 /** Whether the data should have been saved, and was not. */
-export function isMissed(reason: string | undefined): boolean {
+function isMissed(reason: string | undefined): boolean {
   return awaitsCatchUp(reason) || isFailure(reason);
 }
 

@@ -96,6 +96,14 @@ function findKeptKeys(all: readonly Backup[], own: readonly Backup[], retention:
   const whole = [...doubted, ...backupsOfRepeatedState(own), ...runsToKeep(past, retention)];
   for (const backup of new Set([...whole, ...own.filter(({ id }) => pinned.has(id))]))
     keep(backup, keysOf(backup.claims));
+  // Otherwise a board that was dead for long would lose its last backup as soon as it is removed with its claims.
+  const lastOfBoard = new Map<string | undefined, { readonly backup: Backup; readonly keys: readonly string[] }>();
+  for (const backup of own.toReversed()) {
+    const standIns = whole.includes(backup) ? backup.missed?.flatMap((board) => lastOfBoard.get(board) ?? []) : [];
+    for (const last of standIns ?? []) keep(last.backup, last.keys);
+    for (const [board, claims] of Map.groupBy(backup.claims, (saved) => saved.board))
+      lastOfBoard.set(board, { backup, keys: keysOf(claims) });
+  }
   for (const { backup, claim } of awaited) {
     const found = findLastClaimBackup(all, backup, claim);
     if (found !== undefined) keep(found.backup, [claim]);
