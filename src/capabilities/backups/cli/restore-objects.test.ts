@@ -37,7 +37,7 @@ async function send(method: "POST" | "PATCH", path: string, body: object): Promi
 }
 
 const copying = async (name: string): Promise<string | undefined> =>
-  (await api.get(`${claimsPath}/${name}`)).body.metadata.annotations?.["bramble.io/copying"];
+  (await api.get(`${claimsPath}/${name}`)).body.metadata?.annotations?.["bramble.io/copying"];
 
 /** The restores of `failing` fail. Returns also what each claim has asked for. */
 const restore = (flags: string, failing: readonly string[] = [], refusedMethod?: string) =>
@@ -55,9 +55,7 @@ async function run(line: string, failing: readonly string[] = [], refusedMethod?
   const said = await brambleCommand(line, {
     actions: { connect: async () => connectionTo(withBackups) },
     async meanwhile() {
-      for (const {
-        metadata: { name },
-      } of (await api.get(claimsPath)).body.items) {
+      for (const name of [...names, "data.s1", "data.s2", "data.s3"]) {
         const text = await copying(name);
         if (text?.startsWith("restoring") !== true) continue;
         asked[name] = text.slice(-8);
