@@ -4,7 +4,6 @@ import type { Namespace } from "../../../api/kinds/namespace.ts";
 import type { Node } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
 import { findCondition, isConditionTrue, withCondition } from "../../../api/meta/condition.ts";
 import { formatTime, parseTime } from "../../../api/meta/time.ts";
 import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
