@@ -1,6 +1,7 @@
 /** The claims that each board has of a global service's volume, with the real controllers and scheduler. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { ownFeatures } from "../../src/api/declared-features.ts";
+import { daemonSetResource } from "../../src/api/kinds/apps/daemon-set.ts";
 import { persistentVolumeResource } from "../../src/api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
 import { podResource } from "../../src/api/kinds/pod.ts";
@@ -105,6 +106,31 @@ it("keeps the pod of a board that cannot say where its data is, until that is up
   await waitForPods("b1 db:2 data.b1", "b2 db:1");
   await upgrade("b2", { "bramble.io/former-folders": "default" });
   await waitForPods("b1 db:2 data.b1", "b2 db:2 data.b2");
+});
+
+it("takes the folders of a stopped service over", async () => {
+  await apply("db:1", { isFormer: true });
+  const stop = { spec: { template: { spec: { nodeSelector: { "bramble.io/stopped": "true" } } } } };
+  await fleet.client.mergePatch(daemonSetResource, { namespace: "default", name: "db" }, stop);
+  await fleet.until("no pod is left", async () => (await pods()).length === 0);
+  await upgrade("b1", { "bramble.io/former-folders": "default" });
+  await upgrade("b2");
+  await fleet.pass(2_000);
+  expect((await volumes()).map(({ spec }) => spec.claimRef?.name)).toEqual(["data.b1"]);
+});
+
+it("does not begin empty on a new card if a backup has the board's folder", async () => {
+  const body = { metadata: { name: "nightly" }, spec: { repository: "/mnt/usb", board: "b1", secretName: "backup" } };
+  const path = "/apis/bramble.io/v1/backupschedules";
+  expect((await fleet.test.send("POST", path, body)).status).toBe(201);
+  const hostPaths = [{ board: "b2", path: "/var/lib/bramble-compose/default/data", backup: "0a1b2c3d" }];
+  await fleet.test.send("PATCH", `${path}/nightly/status`, { status: { hostPaths } }, "application/merge-patch+json");
+  for (const board of ["b1", "b2"]) await upgrade(board);
+  for (const board of fleet.boards.values()) board.statusOf = () => ({ phase: "Pending" });
+  await apply("db:1");
+  await fleet.until("both boards have a volume", async () => (await volumes()).length === 2);
+  const missing = (await volumes()).filter(({ metadata }) => metadata.annotations?.["bramble.io/created"]);
+  expect(missing.map(({ spec }) => spec.claimRef?.name)).toEqual(["data.b2"]);
 });
 
 it("lets no other change of a pod's volumes pass", async () => {

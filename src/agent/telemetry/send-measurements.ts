@@ -105,7 +105,8 @@ export class MeasurementSender {
     const withMesh = this.#round < meshEvery || this.#round % meshEvery === 0;
     const uplink = this.#round % uplinkEvery === 0 ? this.#options.uplink?.() : undefined;
     // A message may be lost, and another voter may have restarted.
-    const isRepeatDue = this.#round < meshEvery || this.#round % uplinkEvery === 0;
+    const isRepeatDue = this.#round % uplinkEvery === 0;
+    const isNewHome = this.#round < meshEvery;
     this.#round += 1;
     const connection = await this.#options.connection?.();
     // This may take a moment, which must not count as a difference between the clocks.
@@ -130,7 +131,7 @@ export class MeasurementSender {
       ...(bridges.length > 0 && { bridges: { measured: metrics.measured, bridges } }),
       ...(peers !== undefined && { mesh: meshMetrics(peers, dates) }),
       ...(uplink !== undefined && { uplink }),
-      ...pickNews(this.#steady, before, isRepeatDue),
+      ...pickNews(this.#steady, isNewHome ? {} : before, isRepeatDue),
       // An alarm rests on these, so a voter that has restarted gets them sooner.
       ...(withMesh && ports.length > 0 && { ports }),
       ...(usage.length > 0 && { usage }),

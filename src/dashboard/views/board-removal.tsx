@@ -183,7 +183,10 @@ function Losses({ node, losses }: { readonly node: string; readonly losses: read
       </ul>
       {isOnline(node) ? (
         <>
-          <p>To keep the claims, let this command move them to other boards first:</p>
+          <p>
+            To keep the claims, let this command move them to other boards first. Those of global services stay with the
+            board.
+          </p>
           <Command text={`bramble drain ${node} --ignore-daemonsets`} />
         </>
       ) : (

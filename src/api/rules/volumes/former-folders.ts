@@ -17,20 +17,19 @@ export function formerFolderOfNamespace(namespace: string): string {
   return `${formerFoldersRoot}/${namespace}`;
 }
 
-/**
- * Whether the board has such folders for the namespace; undefined while it has not said so, or cannot take them over. Its
- * claims must wait then, or they would begin empty beside the data.
- */
-export function hasFormerFolders(node: Node, namespace: string): boolean | undefined {
+/** Returns undefined while the board has not listed them, or cannot take their folders over. */
+export function listFormerNamespaces(node: Node): readonly string[] | undefined {
   if (!declaresFeature(node, "PerBoardClaims")) return undefined;
-  return node.metadata.annotations?.[formerFoldersAnnotation]?.split(",").includes(namespace);
+  return node.metadata.annotations?.[formerFoldersAnnotation]?.split(",").filter((name) => name !== "");
 }
 
-/** Whether `hasFormerFolders` gives the same answers for two versions of a Node. */
+/** While this is undefined, the board's own claims wait. Otherwise they could begin empty beside the data. */
+export function hasFormerFolders(node: Node, namespace: string): boolean | undefined {
+  return listFormerNamespaces(node)?.includes(namespace);
+}
+
 export function hasSameFolders(one: Node, other: Node): boolean {
-  const describe = (node: Node) =>
-    declaresFeature(node, "PerBoardClaims") && node.metadata.annotations?.[formerFoldersAnnotation];
-  return describe(one) === describe(other);
+  return listFormerNamespaces(one)?.join() === listFormerNamespaces(other)?.join();
 }
 
 export function explainUnknownFolders({ metadata }: Node): string {

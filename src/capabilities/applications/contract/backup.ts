@@ -1,11 +1,14 @@
 /** Backs up an application's data, by a run of the BackupSchedule that covers its claims. */
+
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
+import type { Volume } from "../../../api/kinds/volume.ts";
 import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
 import type { Application } from "../../../api/rules/applications/find-applications.ts";
 import { findPodTemplate } from "../../../api/rules/applications/object-uses.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
+import { readFormerFolder } from "../../../api/rules/volumes/former-folders.ts";
+import { ownBoardOf, perBoardVolumeOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { hasStatus, httpStatus } from "../../../api/send-request.ts";
 import { list, type RequestSession, read } from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -18,17 +21,26 @@ import { statusEntriesByKey } from "../../backups/contract/source-entries.ts";
 import { writableHostPath, writableHostPaths } from "../../volumes/contract/host-paths.ts";
 
 /** Lists the claims with the application's data, also those that it shares. */
-export function listDataClaims({ parts, shared }: Application): PlainObject[] {
+export function listDataClaims({ parts, shared }: Pick<Application, "parts" | "shared">): PlainObject[] {
   return [...parts, ...shared.map(({ object }) => object)].filter(
     ({ kind, metadata }) => kind === "PersistentVolumeClaim" && !isBoardClaim(metadata.name),
   );
 }
 
-/** Lists the paths of boards that the application's templates write to. */
-export function listDataFolders({ workloads }: Pick<Application, "workloads">): string[] {
+/** Lists the paths of boards that the application's templates write to. A folder that has become a claim is none. */
+export function listDataFolders({
+  namespace,
+  workloads,
+  parts,
+  shared,
+}: Pick<Application, "namespace" | "workloads" | "parts" | "shared">): string[] {
+  const claimed = new Set(listDataClaims({ parts, shared }).flatMap((claim) => perBoardVolumeOf(claim) ?? []));
+  const isPath = (volume: Volume) => !claimed.has(readFormerFolder(volume, namespace) ?? "");
   const paths = workloads
     .flatMap((workload) => findPodTemplate(workload) ?? [])
-    .flatMap((template) => (template.spec.volumes ?? []).flatMap((volume) => writableHostPath(template, volume) ?? []));
+    .flatMap((template) =>
+      (template.spec.volumes ?? []).filter(isPath).flatMap((volume) => writableHostPath(template, volume) ?? []),
+    );
   return Array.from(new Set(paths));
 }
 

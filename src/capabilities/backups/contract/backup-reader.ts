@@ -5,10 +5,13 @@ import type { DataInstance } from "../../volumes/contract/data-instances.ts";
 import { parsePosition } from "../../volumes/contract/position.ts";
 import type { BackupReader } from "../../volumes/contract/volume-additions.ts";
 import { type BackupSchedule, backupScheduleResource } from "./backup-schedule.ts";
+import { claimKeyOfFormerFolder } from "./former-folder-keys.ts";
+import { pathKey } from "./path-key.ts";
 
 export const backupReader: BackupReader<BackupSchedule> = {
   resource: backupScheduleResource,
   listInstances: listBackupInstances,
+  hasOnlyFolder,
   selectUsedFields: ({ status }) => status.claims,
 };
 
@@ -16,6 +19,14 @@ const indexClaims = memoize(
   ({ claims = [] }: BackupSchedule["status"]) =>
     new Map(claims.map((each) => [`${each.namespace}/${each.name}`, each])),
 );
+
+function hasOnlyFolder({ namespace, name }: ClaimName, schedules: readonly BackupSchedule[]): boolean {
+  const key = `${namespace}/${name}`;
+  if (schedules.some(({ status }) => indexClaims(status).get(key)?.backup !== undefined)) return false;
+  return schedules.some(({ status }) =>
+    status.hostPaths?.some((entry) => entry.backup !== undefined && claimKeyOfFormerFolder(pathKey(entry)) === key),
+  );
+}
 
 /** Lists each schedule's newest backup of the claim, if that has the data of this lineage. */
 export function listBackupInstances(

@@ -1,5 +1,7 @@
 /** Boards of earlier releases ignore these annotations of a pod template, so admission refuses them or warns of them. */
+
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { perBoardClaimsAnnotation } from "../../../api/rules/volumes/per-board-claims.ts";
 import type { Feature } from "../../../apiserver/admission/release-features.ts";
 import { requiredPathsAnnotation } from "../contract/annotations.ts";
 import { hasPodField } from "../contract/pod-fields.ts";
@@ -15,6 +17,12 @@ function readPodAnnotation(object: ApiObject, key: string): string | undefined {
 }
 
 export const fleetFilesFeatures: readonly Feature[] = [
+  {
+    name: "the volumes of global services",
+    needs: "PerBoardClaims",
+    onOlderBoards: "such a service is neither started nor updated there",
+    isUsedBy: (object) => readPodAnnotation(object, perBoardClaimsAnnotation) !== undefined,
+  },
   {
     name: "mounts with create_host_path: false",
     needs: "ComposeRequiredPaths",

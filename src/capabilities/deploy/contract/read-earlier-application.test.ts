@@ -66,7 +66,7 @@ it.each<[string, (workload: Loose, service: Loose) => unknown]>([
   ["does not know", ({ spec }) => (spec.template.spec.containers[0].ports[0].name = "web")],
   ["further labels", ({ spec }) => (spec.template.metadata.labels = { ...spec.template.metadata.labels, role: "db" })],
   ["externalTrafficPolicy", (_, { spec }) => (spec.externalTrafficPolicy = "Local")],
-  ["a folder on each board", (workload) => (workload.kind = "DaemonSet")],
+  ["one on each board", (workload) => (workload.kind = "DaemonSet")],
 ])("is not shown in the form after a change by hand: %s", (reason, change) => {
   const live = readEarlierFormObjects("diary");
   change(

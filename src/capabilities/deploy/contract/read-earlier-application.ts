@@ -86,7 +86,7 @@ export function readEarlierApplication(workload: PlainObject, others: readonly P
   if (variables === undefined) return "some of its variables cannot be read";
   const claimName = pod.volumes?.[0].persistentVolumeClaim.claimName ?? "";
   const claim = claimSchema.safeParse(find("PersistentVolumeClaim", claimName)?.["spec"]).data;
-  if (claimName !== "" && kind === "DaemonSet") return "Compose would replace its claim by a folder on each board";
+  if (claimName !== "" && kind === "DaemonSet") return "Compose would replace its claim by one on each board";
   if (claimName !== "" && (claim === undefined || toKubernetesName(claimName) !== claimName))
     return "its claim cannot be read";
   const isPublished = service.data?.type === "LoadBalancer" && !pod.hostNetwork;

@@ -57,6 +57,8 @@ it("takes a person's link to another disk, and not that of a deleted claim", asy
   const next = directory.replace(/1$/, "2");
   await takeOverFolder(folder, next, true, calls);
   expect(statSync(next, { throwIfNoEntry: false })).toBeUndefined();
+  mkdirSync(next);
+  await takeOverFolder(folder, next, true, calls);
   expect(join(root, "shop", readlinkSync(folder))).toBe(next);
 });
 
@@ -69,4 +71,5 @@ it("leaves a folder alone if the volume has had other data", async () => {
 it("prepares a new card for the volume, out of other users' reach", async () => {
   await takeOverFolder(folder, directory, false, calls);
   expect(statSync(join(root, "shop")).mode & 0o777).toBe(0o700);
+  expect(readdirSync(join(root, "shop"))).toEqual([]);
 });

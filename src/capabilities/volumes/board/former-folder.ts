@@ -33,10 +33,13 @@ export async function takeOverFolder(
   if (target === basename(directory)) return;
   // A link to another volume is that of a deleted claim. A person's link, as to an SSD, is taken like a folder.
   const hasData = !provisionedName.test(target) && (await hasEntry(folder));
-  if (hasData && (!mayTake || (await hasEntry(directory)))) return;
+  const hasDirectory = await hasEntry(directory);
+  if (hasData && (!mayTake || hasDirectory)) return;
   // The directories of volumes are open to every user, so only root may reach them.
   await makeDirectories(dirname(directory), 0o700);
   await chmod(dirname(directory), 0o700);
+  // A pod or a restore may still create the folder, which a link to nothing would prevent.
+  if (!hasData && !hasDirectory) return;
   // The link is ready first, so that the old path is missing only between two renames.
   const link = siblingPath(directory, ".link-");
   if (await hasEntry(link)) await unlink(link);

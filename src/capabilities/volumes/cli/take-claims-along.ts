@@ -70,7 +70,9 @@ export async function deleteOwnClaims(fleet: FleetConnection, board: string, io:
       .catch(ignoreNotFound);
   }
   const names = claims.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).join(", ");
-  io.err(`The claims that belonged to ${board} are deleted: ${names}. Its card and their backups keep the data.\n`);
+  io.err(
+    `The claims that belonged to ${board} are deleted: ${names}. Nothing is erased from its card, and their backups stay, if they have any.\n`,
+  );
 }
 
 function listOwnClaims(session: ObjectSession, board: string): Promise<readonly PersistentVolumeClaim[]> {

@@ -20,6 +20,8 @@ export interface BackupReader<T extends ApiObject> {
   readonly resource: Resource<T>;
   /** Lists the claim's backups that have the data of this lineage. */
   listInstances(claim: ClaimName, lineage: string | undefined, objects: readonly T[]): readonly DataInstance[];
+  /** Whether the only backups of a board's own claim are those of its folder, from release 0.9.0. */
+  hasOnlyFolder(claim: ClaimName, objects: readonly T[]): boolean;
   /** Returns the fields that `listInstances` reads. A change of other fields wakes no volume. */
   selectUsedFields(object: T): unknown;
 }

@@ -21,7 +21,7 @@ export function volumesLeader<Backups extends ApiObject, Standby extends ApiObje
   return {
     controllers: [
       ephemeralClaimsController(context),
-      claimsController(context),
+      claimsController(context, backups),
       volumesController(context),
       volumeDataController(context, backups),
       splitClaimsController(context),

@@ -5,27 +5,43 @@ import {
   formerFoldersRoot,
   readFormerFolder,
 } from "../../../api/rules/volumes/former-folders.ts";
+import { PartLoop } from "../../../lib/parts/part-loop.ts";
 import { type BoardPart, definePart } from "../../../platform/board/board-part.ts";
 
 export const formerFoldersPart = createFormerFoldersPart(() => listDirectory(formerFoldersRoot));
 
+const failure = {
+  reason: "FoldersNotListed",
+  message: `the board cannot read ${formerFoldersRoot}, so global services get no new volumes`,
+  remedy: "see bramble doctor and dmesg on the board",
+  condition: "Degraded",
+} as const;
+
+/** How often the board looks for the folder of a pod that a leader of 0.9.0 has created, until it is there. */
+const againMs = 5_000;
+
 export function createFormerFoldersPart(listNamespaces: () => Promise<readonly string[]>): BoardPart {
   return definePart({
     name: "former-folders",
-    async start({ desired, reporter }) {
-      const namespaces = new Set(await listNamespaces());
-      const report = () => reporter.node.annotate({ [formerFoldersAnnotation]: [...namespaces].sort().join(",") });
-      report();
-      desired.followSlice(({ view }) => {
-        const { size } = namespaces;
-        // A leader of 0.9.0 still creates pods that make such folders.
-        for (const { metadata, spec } of view.pods.values()) {
-          const { namespace = "" } = metadata;
-          if (spec.volumes?.some((volume) => readFormerFolder(volume, namespace))) namespaces.add(namespace);
-        }
-        if (namespaces.size > size) report();
+    start(context) {
+      const { desired, reporter } = context;
+      let listed: readonly string[] = [];
+      const awaitsFolder = () =>
+        desired.slice.value.view.pods
+          .values()
+          .filter(({ metadata }) => !listed.includes(metadata.namespace ?? ""))
+          .some(({ metadata, spec }) => spec.volumes?.some((each) => readFormerFolder(each, metadata.namespace ?? "")));
+      const reconcile = async () => {
+        listed = await listNamespaces();
+        reporter.node.annotate({ [formerFoldersAnnotation]: listed.toSorted().join(",") });
+        return awaitsFolder() ? { againMs } : undefined;
+      };
+      const loop = new PartLoop({ name: "former-folders", failure, reconcile }, context);
+      loop.wake();
+      desired.followSlice(() => {
+        if (awaitsFolder()) loop.wake();
       });
-      return { stop() {} };
+      return loop;
     },
   });
 }

@@ -95,7 +95,12 @@ async function findInNamespace(
       title: title || `the claim ${namespace}/${first.claim.metadata.name}`,
       claims: [first, ...rest],
       others: group.filter((each) => !isLost(each)),
-      folders: [...new Set([...mounted.map(({ path }) => path), ...listDataFolders({ workloads })])],
+      folders: [
+        ...new Set([
+          ...mounted.map(({ path }) => path),
+          ...listDataFolders({ namespace, workloads, parts: claims, shared: [] }),
+        ]),
+      ],
       pods: own,
       listNeighbours: (claim) => ties.onOneBoard(nameOf(claim)),
     };

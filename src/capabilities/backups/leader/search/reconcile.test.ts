@@ -2,6 +2,7 @@
  * A state is restored, and the leader's controllers run on it with a real API server, in virtual time. In the backup,
  * the claim `db` is on b3. The test plays the boards' reports.
  */
+
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../../test/support/apiserver/test-api.ts";
@@ -22,6 +23,7 @@ import { beginChosenBranch, beginLineage, formatPosition, stepPosition } from ".
 import { findSearchOrder } from "../../../volumes/contract/search-order.ts";
 import { claimsController } from "../../../volumes/leader/claims/claims-reconcile.ts";
 import { buildStateTags, parseBackups } from "../../contract/backup-catalogue.ts";
+import { backupReader } from "../../contract/backup-reader.ts";
 import { backupScheduling, findSearchCondition } from "../../contract/data-search.ts";
 import { restoreAnnotations } from "../../contract/restoring.ts";
 import { planBackupRestoreChanges, planRestoreChanges, putMutation } from "../../linux/restored-objects.ts";
@@ -117,7 +119,11 @@ async function startFleet(mutations: readonly Mutation[]): Promise<void> {
   const environment = { clock: api.clock, random: seededRandom(1), log: silentLogger };
   const context = { ...environment, client, informers: new SharedInformers(client, environment) };
   const restores = claimRestoreController(context, { boards, node: "new", authority: "ca" });
-  void runControllers(context, [dataSearchController(context), claimsController(context), restores], ending.signal);
+  void runControllers(
+    context,
+    [dataSearchController(context), claimsController(context, backupReader), restores],
+    ending.signal,
+  );
   await pass();
 }
 

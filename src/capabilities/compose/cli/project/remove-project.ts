@@ -1,9 +1,11 @@
 /** `bramble compose down`: deletes a project's objects by their label. Its claims stay, unless `--volumes` is given. */
 
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
 import { projectNameFromKey } from "../../../../api/rules/applications/application-ref.ts";
 import { isBoardClaim } from "../../../../api/rules/applications/board-claim.ts";
 import { planPrune } from "../../../../api/rules/manifests/plan-prune.ts";
+import { readFormerFolder } from "../../../../api/rules/volumes/former-folders.ts";
 import { ownBoardOf, perBoardVolumeOf, summarizeClaims } from "../../../../api/rules/volumes/per-board-claims.ts";
 import type { CliActions } from "../../../../cli/cli-actions.ts";
 import { deleteObjects } from "../../../../cli/objects/delete-command.ts";
@@ -66,6 +68,7 @@ export async function removeProject(
   if (!dryRun) await warnBeforeDeletingClaims(session, volumeNames);
   const pods = await listPodsToEnd(session, workloads, flags);
   warnOfSharedPods(session, workloads, names);
+  if (flags.volumes) warnOfFormerFolders(session, pods);
   await actions.warnOfSource(
     session,
     workloads.map(({ object }) => object),
@@ -91,6 +94,15 @@ export async function removeProject(
   if (kept.length > 0) session.io.out(`The data stays in these claims of ${project.namespace}: ${kept.join(", ")}\n`);
   if (isWhole && !dryRun && volumes.length > 0)
     session.io.out(`${describeWayBack({ name: projectNameFromKey(project.key), namespace: project.namespace })}\n`);
+}
+
+/** A board that has not been upgraded since release 0.9.0 has no claims that could be deleted. */
+function warnOfFormerFolders({ io }: ObjectSession, pods: readonly Pod[]): void {
+  for (const { metadata, spec } of pods)
+    for (const volume of spec.volumes?.filter((each) => readFormerFolder(each, metadata.namespace ?? "")) ?? [])
+      io.err(
+        `Warning: ${volume.hostPath?.path} stays on ${spec.nodeName}, which has an earlier release: remove it there, or the next \`up\` uses it again\n`,
+      );
 }
 
 /** Lists the project's objects other than workloads and claims. */

@@ -4,7 +4,7 @@ import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
 } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
+import { ownBoardOf, perBoardVolumeOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import {
   type BackupSchedule,
   backupScheduleResource,
@@ -23,8 +23,10 @@ export const backupHoldings: HoldingFinder = {
     const idsOf = (some: readonly PersistentVolumeClaim[]) =>
       some.map(({ metadata }) => dataHolding("claim", metadata.namespace ?? "", metadata.name).id);
     const own = claims.filter((claim) => ownBoardOf(claim) === board.name);
-    // A board saves its own claims with its own password, and no backup has temporary ones.
-    const harmless = new Set(idsOf([...own, ...claims.filter(isTemporaryClaim)]));
+    // A board saves its own claims with its own password, and no backup has temporary ones. Release 0.9.0 saved the
+    // claims of an image's VOLUMEs with the main password, and they may be that old.
+    const named = own.filter((claim) => perBoardVolumeOf(claim) !== undefined);
+    const harmless = new Set(idsOf([...named, ...claims.filter(isTemporaryClaim)]));
     const rest = { ...board, holdings: board.holdings.filter(({ id }) => !harmless.has(id)) };
     return schedules.flatMap((each) => {
       if (mayHaveRunJobs(each, rest)) return listExposedAccess(each, board.name);

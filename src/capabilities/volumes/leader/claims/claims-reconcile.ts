@@ -8,6 +8,7 @@ import {
 } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { podResource } from "../../../../api/kinds/pod.ts";
 import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
+import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import { dataSourceOf } from "../../../../api/rules/volumes/data-source.ts";
 import { hasSameFolders } from "../../../../api/rules/volumes/former-folders.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
@@ -17,17 +18,22 @@ import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
 import { indexByClaimKey } from "../../../../controllers/indexes.ts";
 import { unreachable } from "../../../../lib/assert.ts";
+import type { BackupReader } from "../../contract/volume-additions.ts";
 import { claimMetadataAnnotation } from "../../contract/volume-origin.ts";
 import { bindCompletedAnnotation, boundByControllerAnnotation, claimProtectionFinalizer } from "./names.ts";
 import { type ClaimStep, planClaim } from "./plan.ts";
 
-export function claimsController(context: ControllerContext): Controller {
+export function claimsController<T extends ApiObject>(
+  context: ControllerContext,
+  backups: BackupReader<T>,
+): Controller {
   const { client, informers } = context;
   const claims = informers.for(persistentVolumeClaimResource);
   const volumes = informers.for(persistentVolumeResource);
   const classes = informers.for(storageClassResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
+  const schedules = informers.for(backups.resource);
   const podsByClaim = pods.cache.indexBy(indexByClaimKey);
   const recorder = new EventRecorder(context, "persistentvolume-controller");
   /** The last message for each waiting claim, so that it is recorded only once. */
@@ -41,6 +47,11 @@ export function claimsController(context: ControllerContext): Controller {
       claim,
       source: origin === undefined ? undefined : claims.cache.get(origin),
       pods: podsByClaim.get(key),
+      hasSavedFolder: () =>
+        backups.hasOnlyFolder(
+          { name: claim.metadata.name, namespace: claim.metadata.namespace ?? "" },
+          schedules.cache.list(),
+        ),
       volumes: new Map(Array.from(volumes.cache.values(), (volume) => [volume.metadata.name, volume])),
       classes: Array.from(classes.cache.values()),
       nodes: new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node])),

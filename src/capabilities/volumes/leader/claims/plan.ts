@@ -32,6 +32,7 @@ import {
 } from "../../../../api/volume-names.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { buildLocalVolume, findStorageClassProblem } from "../../contract/local-volume.ts";
+import { createdAnnotation } from "../../contract/volume-names.ts";
 import { claimMetadataAnnotation, serializeClaimMetadata } from "../../contract/volume-origin.ts";
 import { claimProtectionFinalizer, defaultClassAnnotation, volumeProtectionFinalizer } from "./names.ts";
 
@@ -61,6 +62,8 @@ export interface ClaimSnapshot {
   /** For a clone, the original claim. */
   readonly source?: PersistentVolumeClaim | undefined;
   readonly nodes: ReadonlyMap<string, Node>;
+  /** Whether a backup has the claim's data from a folder of release 0.9.0. */
+  readonly hasSavedFolder?: () => boolean;
 }
 
 export function planClaim(snapshot: ClaimSnapshot): ClaimStep {
@@ -145,7 +148,10 @@ function planUnboundClaim(snapshot: ClaimSnapshot): ClaimStep {
   const consumer = pods.find((pod) => pod.spec.nodeName !== undefined && !isPodFinished(pod));
   const node = nodes.get(consumer?.spec.nodeName ?? claim.metadata.annotations?.[selectedNodeAnnotation] ?? "");
   const waits = storageClass?.volumeBindingMode === "WaitForFirstConsumer";
-  if (!waits || node !== undefined) {
+  const { namespace = "" } = claim.metadata;
+  const isPerBoard = perBoardVolumeOf(claim) !== undefined;
+  const mayHaveFolder = isPerBoard && node && hasFormerFolders(node, namespace);
+  if ((!waits || node !== undefined) && mayHaveFolder === false) {
     const volume = findBestVolume(claim, className ?? "", volumes.values(), node);
     if (volume !== undefined) return { step: "reserveVolume", volume };
   }
@@ -167,8 +173,6 @@ function planUnboundClaim(snapshot: ClaimSnapshot): ClaimStep {
     const message = "waiting for first consumer to be created before binding";
     return { step: "explain", type: "Normal", reason: "WaitForFirstConsumer", message };
   }
-  const { namespace = "" } = claim.metadata;
-  const mayHaveFolder = perBoardVolumeOf(claim) !== undefined && hasFormerFolders(node, namespace);
   if (mayHaveFolder === undefined) return warningStep("ProvisioningFailed", explainUnknownFolders(node));
   if (claim.spec.volumeMode === "Block") {
     return warningStep(
@@ -183,7 +187,10 @@ function planUnboundClaim(snapshot: ClaimSnapshot): ClaimStep {
   // The board takes a folder over by a rename, which works only beside it.
   const disk = mayHaveFolder ? formerFolderOfNamespace(namespace) : undefined;
   const volume = buildLocalVolume(claim, storageClass, node.metadata.name, origin.cloneOf, disk);
-  return { step: "createVolume", volume };
+  // A new card lacks the folder, so its data is missing, and the pod must not begin empty.
+  const isLost = isPerBoard && !mayHaveFolder && snapshot.hasSavedFolder?.() === true;
+  const annotations = { ...volume.metadata.annotations, ...(isLost && { [createdAnnotation]: "true" }) };
+  return { step: "createVolume", volume: { ...volume, metadata: { ...volume.metadata, annotations } } };
 }
 
 /** The volume that the claim is cloned from, or why there is none yet. */
