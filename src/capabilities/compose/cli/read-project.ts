@@ -8,7 +8,7 @@ import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { FleetOptions, ProjectSource } from "../contract/apply/plan-project.ts";
 import { type Converted, convertProject } from "../contract/convert/convert-project.ts";
-import { type Build, readBuildSettings } from "../contract/convert/image.ts";
+import { type Build, listUsedBuiltImages, readBuildSettings } from "../contract/convert/image.ts";
 import { InputRecorder } from "../contract/kept-project.ts";
 import { loadProject, type ProjectRequest } from "../contract/load/load-project.ts";
 import { ComposeError, formatNote } from "../contract/notes.ts";
@@ -19,6 +19,8 @@ import type { ProjectPaths } from "./read-input.ts";
 
 export interface ReadProject extends ProjectSource {
   readonly builds: readonly Build[];
+  /** The full names of the built images that services run or mount. */
+  readonly builtImages: readonly string[];
 }
 
 /** Loads a Compose project, or throws `UsageError`. On a board, pods mount the project's folder directly. */
@@ -46,6 +48,7 @@ export async function readProject(
   const converted = await decrypter.runWithDecryption(convert);
   return {
     builds: project.services.flatMap((service) => readBuildSettings(service, project) ?? []).map(withSystemPaths),
+    builtImages: listUsedBuiltImages(project),
     convert: (more) => (more === undefined ? converted : convert(decrypter.decryptAgain, more)),
     buildSecret: (converted, more) => recorder.buildSecret(converted, { ...options, ...more }),
   };

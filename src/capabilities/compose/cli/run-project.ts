@@ -1,6 +1,7 @@
 /** Prepares a Compose project for `apply`, `diff` and `delete`, which then treat its objects like any others. */
 
 import { nodeResource } from "../../../api/kinds/node.ts";
+import { fullImageName } from "../../../api/rules/images/image-name.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import { withoutServerWarnings } from "../../../api/typed-requests.ts";
 import type { CliActions } from "../../../cli/cli-actions.ts";
@@ -51,11 +52,13 @@ export async function prepareProject(
   if (flags.board !== undefined && (await client.find(nodeResource, { name: flags.board })) === undefined)
     throw new UsageError(`there is no board ${flags.board}: see \`bramble get boards\``);
   const build = async () => {
+    const { builds, builtImages } = project;
+    for (const each of flags.builds ? builds : []) await buildAndLoad(session, each, builtImages, flags, actions);
+    // Read after the last build, because several services may build the same image.
     const versions = new Map<string, string>();
-    for (const each of project.builds) {
-      if (flags.builds) await buildAndLoad(session, each, flags, actions);
-      const loaded = await client.find(loadedImageResource, { name: loadedImageName(each.image) });
-      if (loaded !== undefined) versions.set(each.service, contentVersion(loaded.spec.platforms));
+    for (const image of builtImages) {
+      const loaded = await client.find(loadedImageResource, { name: loadedImageName(image) });
+      if (loaded !== undefined) versions.set(image, contentVersion(loaded.spec.platforms));
     }
     return versions;
   };
@@ -98,9 +101,11 @@ export async function objectsToDelete(
   return [...objects.filter((object) => !isForeign(object)), ...(await findKeptSecret(session, converted))];
 }
 
+/** Loads only the names in `used`. The others are meant for a registry, and would pile up in the fleet. */
 async function buildAndLoad(
   session: ObjectSession,
   build: Build,
+  used: readonly string[],
   flags: ComposeFlags,
   actions: CliActions & ComposeActions,
 ): Promise<void> {
@@ -112,13 +117,14 @@ async function buildAndLoad(
   const platform = build.platform ?? `linux/${usual?.[0] ?? "arm64"}`;
   io.err(`Building ${build.image} for ${platform}\n`);
   await io.interruptible(async (signal) => {
-    const args = [`--tag=${build.image}`, `--platform=${platform}`, ...build.args];
+    const names = [build.image, ...build.tags];
+    const args = [...names.map((name) => `--tag=${name}`), `--platform=${platform}`, ...build.args];
     await actions.buildImage(args, build.input, signal).catch((error: unknown) => {
       throw new ComposeError(build.at, `${build.image} cannot be built: ${messageOf(error)}`);
     });
-    // Include the tag, so that a folder of the same name is not mistaken for the image.
-    const tagged = /:[^/]*$/.test(build.image) ? build.image : `${build.image}:latest`;
     const { board: _, ...files } = flags;
-    await actions.loadBuiltImage(session, files, tagged, signal);
+    // Include the tag, so that a folder of the same name is not mistaken for the image.
+    for (const name of names.filter((each) => used.includes(fullImageName(each))))
+      await actions.loadBuiltImage(session, files, /:[^/]*$/.test(name) ? name : `${name}:latest`, signal);
   });
 }

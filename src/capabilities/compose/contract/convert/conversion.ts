@@ -25,7 +25,7 @@ export interface ConvertOptions {
   readonly board?: string | undefined;
   /** Whether the project's folder is on that board too, so that pods can mount it directly. */
   readonly isOnBoard?: boolean;
-  /** Identifies the image of each service that was built, so that a new build replaces its pods. */
+  /** Identifies the build of each image that the project builds, by its full name, so that a new build replaces its pods. */
   readonly builds?: ReadonlyMap<string, string> | undefined;
   readonly names?: ServiceNames | undefined;
 }

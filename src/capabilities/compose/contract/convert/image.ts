@@ -1,4 +1,5 @@
 /** A service's image, and how to build it. */
+import { fullImageName } from "../../../../api/rules/images/image-name.ts";
 import type { Project } from "../load/load-project.ts";
 import type { Place } from "../notes.ts";
 import { resolvePath } from "../project-files.ts";
@@ -7,9 +8,10 @@ import type { Conversion, Fields } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 export interface Build {
-  readonly service: string;
   readonly at: Place;
   readonly image: string;
+  /** The image's further names from `build.tags`. */
+  readonly tags: readonly string[];
   /** The target platform, such as `linux/arm64`, if the Compose file names one. */
   readonly platform: string | undefined;
   /** Arguments for `docker build`, without tag and platform. The last one is the build context. */
@@ -36,8 +38,40 @@ export function readBuildSettings(service: Value, project: Project): Build | und
     ...["no_cache", "pull"].flatMap((key) => (build.get(key)?.asBoolean() ? `--${key.replace("_", "-")}` : [])),
     context,
   ];
-  const image = service.get("image")?.text() || `${project.name}-${service.key.toLowerCase()}`;
-  return { service: service.key, at: build.at, image, platform: service.get("platform")?.text(), args, input };
+  const [image, ...tags] = listBuiltNames(service, project);
+  return { at: build.at, image, tags, platform: service.get("platform")?.text(), args, input };
+}
+
+/** The names that the build of a service gives its image. */
+function listBuiltNames(service: Value, project: Project): readonly [string, ...string[]] {
+  const tags = (service.get("build")?.itemsAt("tags") ?? []).map((tag) => tag.text());
+  return [service.get("image")?.text() || `${project.name}-${service.key.toLowerCase()}`, ...tags];
+}
+
+/**
+ * Lists the images that the project builds and its active services use, by their full names. The service that builds one may
+ * be in a profile that is not active.
+ */
+export function listUsedBuiltImages(project: Project): readonly string[] {
+  const builders = [...project.services, ...project.inactiveServices].filter((service) => service.get("build"));
+  const built = new Set(builders.flatMap((service) => listBuiltNames(service, project)).map(fullImageName));
+  const used = project.services.flatMap((service) => [
+    listBuiltNames(service, project)[0],
+    ...service.itemsAt("volumes").flatMap((mount) => readMountedImage(mount) ?? []),
+  ]);
+  return [...built.intersection(new Set(used.map(fullImageName)))];
+}
+
+function readMountedImage(mount: Value): string | undefined {
+  return mount.get("type")?.text() === "image" ? mount.get("source")?.text() : undefined;
+}
+
+/** Makes the build of an image a part of the pod, so that a new one replaces the pod. Returns whether there is a build. */
+export function followBuild(image: string, pod: DraftPod, { options }: Conversion, service?: Value): boolean {
+  // The kept files of earlier releases have the builds by service.
+  const version = options.builds?.get(fullImageName(image)) ?? (service && options.builds?.get(service.key));
+  if (version !== undefined) pod.contents.push(version);
+  return version !== undefined;
 }
 
 export function convertImage(service: Value, pod: DraftPod, conversion: Conversion): Fields {
@@ -47,9 +81,7 @@ export function convertImage(service: Value, pod: DraftPod, conversion: Conversi
     throw (service.get("image") ?? service).error(
       `${JSON.stringify(image)} is not the name of an image: if it has a variable, set that in .env`,
     );
-  const built = conversion.options.builds?.get(service.key);
-  if (built !== undefined) pod.contents.push(built);
-  else if (build !== undefined)
+  if (!followBuild(image, pod, conversion, service) && build !== undefined)
     conversion.note(
       service.getRequired("build"),
       `${image} is not built here: \`bramble apply\` builds it, or use \`docker build\` and \`bramble image load\``,
@@ -59,7 +91,7 @@ export function convertImage(service: Value, pod: DraftPod, conversion: Conversi
   if (policy !== undefined && !["always", "never", "missing", "if_not_present", "build"].includes(text))
     conversion.note(
       policy,
-      `pull_policy ${text} is treated as the policy missing: write always, and restart the service to get a new build`,
+      `pull_policy ${text} is treated as the policy missing: write always, and use \`bramble compose up --force-recreate\` to get a new build`,
     );
   return { image, imagePullPolicy: text === "always" ? "Always" : text === "never" ? "Never" : "IfNotPresent" };
 }

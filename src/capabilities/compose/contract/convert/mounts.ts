@@ -16,6 +16,7 @@ import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts"
 import type { DraftPod } from "./draft-pod.ts";
 import { needsDecryptedCopy } from "./encrypted-mounts.ts";
 import { addFileVolume, readExternalName, secretOrConfigMount } from "./file-volumes.ts";
+import { followBuild } from "./image.ts";
 import { addTmpfs, convertSharedMemory, convertTmpfsItem, convertTmpfsVolume } from "./memory-mounts.ts";
 import { readSentFile, readSmallFolder } from "./sent-files.ts";
 import { type Part, toReferences } from "./swarm-syntax.ts";
@@ -100,7 +101,9 @@ function convertMount(mount: Mount, owner: Value): Fields {
   if (type === "bind") return convertBindMount(mount, value.getRequired("source").text());
   if (type === "volume") return convertVolumeMount(mount, owner);
   if (type === "image") {
-    const name = pod.addVolume(baseName(mountPath), { image: { reference: value.getRequired("source").text() } });
+    const reference = value.getRequired("source").text();
+    followBuild(reference, pod, mount.conversion);
+    const name = pod.addVolume(baseName(mountPath), { image: { reference } });
     return { name, mountPath, subPath: value.get("image", "subpath")?.text() };
   }
   if (type !== "tmpfs")
