@@ -20,6 +20,7 @@ import { controllerOf } from "../api/meta/owner.ts";
 import { claimsOfPod } from "../api/pod-claims.ts";
 import { createSiblingTest } from "../api/rules/applications/application-name.ts";
 import { findGroup } from "../api/rules/applications/application-ref.ts";
+import { hasStopOrder } from "../api/rules/container-order.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { readBoardPins } from "../api/rules/daemon-set/board-pins.ts";
 import { templateHash } from "../api/rules/daemon-set/template-hash.ts";
@@ -267,14 +268,16 @@ export class Applications {
         if (object === undefined) return undefined;
         const { template } = object.spec;
         const isAway = ({ metadata }: Node) => isOfflineIn(view)(metadata.name);
-        const isStopped = template.spec.nodeSelector?.[stoppedLabel] !== undefined;
+        const isStopped = hasStopOrder(object) || template.spec.nodeSelector?.[stoppedLabel] !== undefined;
         const own = { set: object, nodes: view.nodes, pods, isAway, nowMs: view.nowMs };
         const steps = this.#additions.find((each) => each.boardSteps)?.boardSteps?.(own);
         return { object, template, pods, isStopped, rollout: daemonSetTelemetry(own, steps) };
       }
       case "deployments": {
         const object = deployments.cache.get(key);
-        return object && { object, template: object.spec.template, pods, rollout: deploymentTelemetry(object) };
+        if (object === undefined) return undefined;
+        const { template } = object.spec;
+        return { object, template, pods, isStopped: hasStopOrder(object), rollout: deploymentTelemetry(object) };
       }
       case "statefulsets": {
         const object = statefulsets.cache.get(key);

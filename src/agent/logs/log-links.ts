@@ -1,6 +1,7 @@
 /** `/var/log/pods` and `/var/log/containers`: links to the engine's logs, with the names that a kubelet gives them. */
 import { lstat, readdir, readlink, rm, rmdir, stat, symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { asideSuffix, engineIdOf } from "../ports/runtime.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
 import type { LoggedContainer } from "./logged-container.ts";
 
@@ -10,7 +11,8 @@ const nameLengthMax = 255;
 
 /** Creates the links to a container's log below `root` (`/var/log`). Writes nothing if they exist. */
 export async function linkLog(root: string, container: LoggedContainer): Promise<void> {
-  if (container.logFile === undefined) return;
+  // A collector has read a log that is aside under its former name.
+  if (container.logFile === undefined || container.logFile.endsWith(asideSuffix)) return;
   const [ofPod, ofContainer] = logLinkPaths(root, container);
   await ensureLink(container.logFile, ofPod);
   await ensureLink(ofPod, ofContainer);
@@ -49,7 +51,7 @@ export async function removeIfEmpty(directory: string, levels: number): Promise<
 
 function logLinkPaths(root: string, { namespace, pod, podUid, container, attempt, id }: LoggedContainer) {
   const podName = pod.slice(0, nameLengthMax - `${namespace}__${podUid}`.length);
-  const flat = `${pod}_${namespace}_${container}-${id}`.slice(0, nameLengthMax - ".log".length);
+  const flat = `${pod}_${namespace}_${container}-${engineIdOf(id)}`.slice(0, nameLengthMax - ".log".length);
   return [
     join(root, "pods", `${namespace}_${podName}_${podUid}`, container, `${attempt}.log`),
     join(root, "containers", `${flat}.log`),

@@ -1,10 +1,11 @@
 /** The facts about a container from which its log files and links are named. */
 import { parseTime } from "../../api/meta/time.ts";
 import type { PodOwner } from "../../api/rules/pod-owner.ts";
+import { contentVersion } from "../../lib/content-version.ts";
 import { kernelMs } from "../../lib/dates.ts";
 import { type BoardRun, unknownOwner } from "../../protocol/log-runs.ts";
 import { label } from "../pod/observed-pod.ts";
-import type { RuntimeContainer } from "../ports/runtime.ts";
+import { engineIdOf, type RuntimeContainer } from "../ports/runtime.ts";
 
 export interface LoggedContainer extends BoardRun {
   readonly id: string;
@@ -32,7 +33,7 @@ export function readLogMetadata(container: RuntimeContainer): LoggedContainer | 
   if (!areNames || startedAtMs === undefined) return undefined;
   return {
     id,
-    run: id.slice(0, 12),
+    run: id === engineIdOf(id) ? id.slice(0, 12) : contentVersion(id).slice(0, 12),
     namespace,
     pod,
     podUid,

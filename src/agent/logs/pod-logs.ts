@@ -58,6 +58,7 @@ export class PodLogs {
     this.#ages = new SteadyAges(options.clock);
     this.runtime = {
       ...runtime,
+      create: (spec) => this.#unlinkContinuedLog(spec.continues).then(() => runtime.create(spec)),
       start: (id) => runtime.start(id).then(() => void this.#linkStartedLog(id)),
       remove: (id) => this.#keepLogBeforeRemoval(id).then(() => runtime.remove(id)),
     };
@@ -140,6 +141,13 @@ export class PodLogs {
   #measureAgeMs(date: KernelDate): number {
     const { clock } = this.#options;
     return this.#ages.measureMs(kernelMs(date), kernelMs(kernelNow(clock))) - Math.max(0, kernelLeadMs(clock));
+  }
+
+  /** The next run of a container writes to the same path, and collectors would read its lines under two names. */
+  async #unlinkContinuedLog(id: string | undefined): Promise<void> {
+    const container = id === undefined ? undefined : await this.#findContainer(id);
+    if (container === undefined) return;
+    await this.#turns.run(() => unlinkLog(this.#options.linkDirectory, container).catch(() => {}));
   }
 
   /** Links the log of a started container. Never rejects, and no pod waits for it. */

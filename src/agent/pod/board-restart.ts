@@ -18,12 +18,12 @@ function isFromEarlierBoot(container: PodContainer, bootId: string): boolean {
 
 /**
  * Counts the restarts that the board caused, including the one after `ended`. A server may exit with 0 when its board
- * shuts down, and the init containers of its pod run again.
+ * shuts down, and the init containers of its pod run again. A user's stop or restart counts too, because it is no crash.
  */
 export function boardRestartsAfter({ spec }: Pod, ended: PodContainer | undefined, bootId: string): number {
   if (ended === undefined) return 0;
   const hasEndedWell = spec.restartPolicy === "Always" && ended.exitCode === 0 && isFromEarlierBoot(ended, bootId);
-  return ended.boardRestarts + (hasEndedWell || endedWithBoard(ended, bootId) ? 1 : 0);
+  return ended.boardRestarts + (hasEndedWell || ended.wasStopped === true || endedWithBoard(ended, bootId) ? 1 : 0);
 }
 
 /** Returns conditions that mark failures and restarts caused by the board. Jobs and rollouts use them to count failures. */

@@ -1,12 +1,13 @@
 /** Computes the status of one container. */
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
-import { boardRestarted } from "../../api/kinds/pod-disruption.ts";
+import { boardRestarted, stoppedByOrder } from "../../api/kinds/pod-disruption.ts";
 import { isSidecar } from "../../api/kinds/pod-state.ts";
 import type { ContainerState, ContainerStatus } from "../../api/kinds/pod-status.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { withDigest } from "../../api/rules/images/image-name.ts";
 import { kernelMs } from "../../lib/dates.ts";
+import { engineIdOf } from "../ports/runtime.ts";
 import { endedWithBoard } from "./board-restart.ts";
 import { type ContainerRole, label, type ObservedPod, type PodContainer } from "./observed-pod.ts";
 import { restartAtMs, restartDelayMs, restartPolicyOf, shouldRestart } from "./restart.ts";
@@ -65,7 +66,7 @@ export function containerStatus(
     restartCount: newest?.attempt ?? 0,
     image: newest?.state === "running" ? newest.image : (container.image ?? ""),
     imageID: newest === undefined ? "" : imageIdOf(newest),
-    ...(newest !== undefined && { containerID: `docker://${newest.id}` }),
+    ...(newest !== undefined && { containerID: `docker://${engineIdOf(newest.id)}` }),
     started,
   };
 }
@@ -133,7 +134,8 @@ function terminatedState(container: PodContainer, { terminationMessages }: Conta
   const { exitCode, outOfMemory, startedAtMs, finishedAtMs, error, id } = container;
   const message = terminationMessages.get(id) || error;
   const hasStarted = startedAtMs !== undefined || error === "";
-  const end = outOfMemory ? "OOMKilled" : exitCode === 0 ? "Completed" : "Error";
+  const ownEnd = outOfMemory ? "OOMKilled" : exitCode === 0 ? "Completed" : "Error";
+  const end = container.wasStopped === true ? stoppedByOrder : ownEnd;
   return {
     terminated: {
       exitCode: hasStarted ? exitCode : neverStarted,
@@ -141,7 +143,7 @@ function terminatedState(container: PodContainer, { terminationMessages }: Conta
       ...(message !== "" && { message }),
       ...(startedAtMs !== undefined && { startedAt: formatTime(kernelMs(startedAtMs)) }),
       ...(finishedAtMs !== undefined && { finishedAt: formatTime(kernelMs(finishedAtMs)) }),
-      containerID: `docker://${id}`,
+      containerID: `docker://${engineIdOf(id)}`,
     },
   };
 }

@@ -29,6 +29,11 @@ export const label = {
   group: "bramble.io/group",
   /** On a sandbox: the shim that it shares with its containers. */
   shim: "bramble.io/shim",
+  /** On a lasting container: the attempt that created it, and a hash of the settings that a later run cannot change. */
+  firstAttempt: "bramble.io/first-attempt",
+  settings: "bramble.io/settings",
+  /** On a lasting container: why its predecessor could not be started again. */
+  replacedBecause: "bramble.io/replaced-because",
 } as const;
 
 /** Returns the pod's workload, such as `deployments/web`; undefined if it has none. */
@@ -64,6 +69,8 @@ export interface PodContainer extends RuntimeContainer {
   readonly startedAgoMs?: number;
   /** The same for `finishedAtMs`. */
   readonly finishedAgoMs?: number;
+  /** A user's order has ended this run, so its end is no crash. */
+  readonly wasStopped?: boolean;
 }
 
 export interface ObservedPod {

@@ -7,6 +7,7 @@ import type { Container, EphemeralContainer } from "../../api/kinds/container.ts
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isSidecar } from "../../api/kinds/pod-state.ts";
 import { isStoppedForValues } from "../../api/rules/changed-values.ts";
+import { engineIdOf } from "../ports/runtime.ts";
 import { boardRestartsAfter } from "./board-restart.ts";
 import type { Problem } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";
@@ -51,6 +52,8 @@ export interface PodMemory {
   /** Whether the pod may still have a link and packet rules. Stays true if somebody else removes its sandbox. */
   readonly needsDetach: boolean;
   readonly verdicts?: ContainerVerdicts;
+  /** Whether the pod's app containers start again after their end. They can only do that in the same sandbox. */
+  readonly isLasting?: boolean;
 }
 
 /** The results of the readiness probes, as sets of container ids. */
@@ -76,7 +79,8 @@ export type ContainerVerdicts = ReadonlyMap<string, ContainerVerdict>;
 
 export type PodStep =
   | { readonly type: "prepareFiles" }
-  | { readonly type: "createSandbox" }
+  /** With `ended`, it first tries to start that sandbox again. */
+  | { readonly type: "createSandbox"; readonly ended?: PodContainer }
   | { readonly type: "attachNetwork"; readonly sandbox: PodContainer }
   | {
       readonly type: "startContainer";
@@ -88,6 +92,8 @@ export type PodStep =
       readonly boardRestarts: number;
       /** The id of the container whose PID namespace this container joins. */
       readonly targetId?: string;
+      /** Present for a lasting container: its runs so far, the latest one first. */
+      readonly runs?: readonly PodContainer[];
     }
   /** Stops the containers in parallel, within one grace period. */
   | {
@@ -137,7 +143,7 @@ export function planPod(view: PodView): PodPlan {
   if (deadlineMs !== undefined && nowMs >= deadlineMs)
     return planFinished(view, pod, isStoppedForValues(pod) ? "valuesChanged" : "deadlineExceeded");
   const plan =
-    planLeftovers(observed, pod) ?? planRequestedStop(view) ?? planSandbox(view, pod) ?? planContainers(view, pod);
+    planLeftovers(view, pod) ?? planRequestedStop(view) ?? planSandbox(view, pod) ?? planContainers(view, pod);
   return plan.type === "wait" ? { ...plan, untilMs: earlierTime(plan.untilMs, deadlineMs) } : plan;
 }
 
@@ -183,7 +189,7 @@ function planEviction(view: PodView, pod: Pod, { freesDisk }: Eviction): PodPlan
 }
 
 /** Removes containers and sandboxes that an interrupted start, a lost sandbox or a newer attempt has left. */
-function planLeftovers(observed: ObservedPod, pod: Pod): PodPlan | undefined {
+function planLeftovers({ observed, memory }: PodView, pod: Pod): PodPlan | undefined {
   const live = liveSandbox(observed);
   const orphans = observed.containers.filter(
     (container) =>
@@ -193,7 +199,8 @@ function planLeftovers(observed: ObservedPod, pod: Pod): PodPlan | undefined {
     const graceSeconds = pod.spec.terminationGracePeriodSeconds;
     return { type: "stop", containers: orphans, graceSeconds, why: "sandboxLost" };
   }
-  const stale = observed.sandboxes.filter((sandbox) => sandbox !== live);
+  const kept = live ?? findSandboxToRestart(observed, memory);
+  const stale = observed.sandboxes.filter((sandbox) => sandbox !== kept);
   if (stale.length > 0) return { type: "removeSandbox", sandboxes: stale };
   const useless = observed.containers.filter(
     (container) => container.state === "created" || isObsoleteAttempt(container, observed),
@@ -217,6 +224,13 @@ export function liveSandbox(observed: ObservedPod): PodContainer | undefined {
   return observed.sandboxes.find(({ state, finishedAtMs }) => state === "running" && finishedAtMs === undefined);
 }
 
+/** Finds the sandbox that the ended containers of a lasting pod have joined. */
+function findSandboxToRestart({ sandboxes, containers }: ObservedPod, memory: PodMemory): PodContainer | undefined {
+  if (memory.isLasting !== true) return undefined;
+  const joined = containers.map(({ sandboxId }) => engineIdOf(sandboxId));
+  return sandboxes.find(({ id }) => joined.includes(engineIdOf(id)));
+}
+
 /** Plans a stop that an extension has asked for. It comes before any start. */
 function planRequestedStop({ observed, memory }: PodView): PodPlan | undefined {
   const requests = observed.containers.flatMap((container) => {
@@ -236,7 +250,9 @@ function planSandbox({ observed, memory, nowMs }: PodView, pod: Pod): PodPlan | 
   const untilMs = memory.retryAtMs.get("");
   if (untilMs !== undefined && untilMs > nowMs) return { type: "wait", untilMs };
   if (!memory.filesReady) return { type: "prepareFiles" };
-  return live === undefined ? { type: "createSandbox" } : { type: "attachNetwork", sandbox: live };
+  if (live !== undefined) return { type: "attachNetwork", sandbox: live };
+  const ended = findSandboxToRestart(observed, memory);
+  return { type: "createSandbox", ...(ended !== undefined && { ended }) };
 }
 
 function isAttached(pod: Pod, sandbox: PodContainer, memory: PodMemory): boolean {
@@ -327,7 +343,9 @@ function planContainer(
   if (untilMs > nowMs) return { type: "wait", untilMs };
   const attempt = newest === undefined ? 0 : newest.attempt + 1;
   const boardRestarts = boardRestartsAfter(pod, newest, bootId);
-  return { type: "startContainer", container, role, sandbox, attempt, backoffLevel, boardRestarts };
+  const start = { type: "startContainer", container, role, sandbox, attempt, backoffLevel, boardRestarts } as const;
+  if (memory.isLasting !== true || role !== "app") return start;
+  return { ...start, runs: observed.containers.filter((run) => run.role === role && run.name === container.name) };
 }
 
 /** The first step that is possible now, or else the shortest wait. */

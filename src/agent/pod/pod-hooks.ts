@@ -31,6 +31,8 @@ export interface PodHooks<Context> {
   /** Called each time a sandbox has been connected, also after a restart of the agent. It must not reject. */
   networkAttached?(pod: Pod, network: NetworkPod): Promise<void>;
 
+  /** Whether the pod's ended containers start again with their files, instead of being replaced by new ones. */
+  hasLastingContainers?(pod: Pod): boolean;
   /** Corrects the engine's view of the pod. Called before each plan. */
   adjustObserved?(pod: Pod, observed: ObservedPod): Promise<ObservedPod> | undefined;
   /** Decides which containers wait, stop or start at once. Called before each plan, unless the pod is terminating. */

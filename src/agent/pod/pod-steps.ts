@@ -11,12 +11,7 @@ import type { AgentContext } from "../agent-context.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import type { NetworkPod } from "../ports/network.ts";
-import {
-  type Runtime,
-  type RuntimeContainerSpec,
-  type RuntimeMount,
-  RuntimeUnavailableError,
-} from "../ports/runtime.ts";
+import { engineIdOf, type Runtime, type RuntimeMount, RuntimeUnavailableError } from "../ports/runtime.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
 import { prepareVolume } from "../volumes/prepare-volume.ts";
 import { removeSubPathMountPoints } from "../volumes/sub-path.ts";
@@ -24,7 +19,9 @@ import { applyFsGroup } from "../volumes/volume-group.ts";
 import { containerLimits, podLimits } from "./container-limits.ts";
 import { localSeccompProfile } from "./container-security.ts";
 import { type ContainerAdditions, type ContainerContext, containerSpec, sandboxSpec } from "./container-spec.ts";
+import { createAndStart, startAgainOrNew, withFailureReason } from "./create-and-start.ts";
 import { buildEnvironment } from "./environment.ts";
+import type { LocalImage } from "./image.ts";
 import { label, type PodContainer } from "./observed-pod.ts";
 import type { PodStep } from "./plan.ts";
 import {
@@ -80,8 +77,17 @@ function findLatestByName<T extends { readonly name: string }>(latest: readonly 
   return latest.find(({ name }) => name === earlier.name) ?? earlier;
 }
 
+interface SandboxStart {
+  /** The sandbox to start again. */
+  readonly ended: PodContainer | undefined;
+  readonly attempt: number;
+  /** How often in a row the step has failed. */
+  readonly failures: number;
+}
+
 /** Assigns the pod's address and starts the sandbox, which holds the pod's namespaces. Returns its id. */
-export async function createSandbox(pod: Pod, attempt: number, context: AgentContext): Promise<string> {
+export async function createSandbox(pod: Pod, start: SandboxStart, context: AgentContext): Promise<string> {
+  const { ended, attempt, failures } = start;
   const uid = pod.metadata.uid ?? "";
   const address = pod.spec.hostNetwork === true ? undefined : assignAddress(uid, context);
   for (const message of describeOmittedEntries(pod)) context.events.record(pod, "Warning", "DNSConfigForming", message);
@@ -93,7 +99,7 @@ export async function createSandbox(pod: Pod, attempt: number, context: AgentCon
   const spec = sandboxSpec(applyNameHooks(pod, context), address, attempt);
   // The doctor's pods run the pause image, and a bare sandbox would not restore it.
   if (pod.spec.containers.some(({ image }) => image === pauseImage)) await ensurePauseImage(runtime, arch);
-  return starts.run(async () => {
+  const startNew = async () => {
     const id = await runtime.create(spec).catch(async () => {
       // Restore the pause image and retry, because a user may have pruned it with the other unused images.
       await ensurePauseImage(runtime, arch);
@@ -101,7 +107,14 @@ export async function createSandbox(pod: Pod, attempt: number, context: AgentCon
     });
     await runtime.start(id);
     return id;
-  });
+  };
+  if (ended === undefined) return starts.run(startNew);
+  // A sandbox that was restarted by hand still runs, and the pod's rules may still lead to the former namespace.
+  await context.network.detach(uid);
+  if (ended.state === "running") await runtime.stop(ended.id, 0);
+  // The shim was chosen when the sandbox was created.
+  const { [label.shim]: _, ...labels } = spec.labels;
+  return starts.run(() => startAgainOrNew({ ...spec, labels, continues: ended.id }, failures, startNew, runtime));
 }
 
 /** Writes the pod's `/etc/hosts`. A pod with its own network must have its address already. */
@@ -151,14 +164,16 @@ function toNetworkPod(pod: Pod, sandbox: PodContainer, address: string): Network
 /** Starts one container and returns its id. Throws `StepError` with the reason for the pod's status. */
 export async function startContainer(
   pod: Pod,
-  step: Step<"startContainer">,
+  step: Step<"startContainer"> & { readonly failures: number },
   context: AgentContext,
   signal: AbortSignal,
   onBytes: () => void,
 ): Promise<string> {
   const { runtime, events } = context;
   const { container } = step;
-  const image = await ensurePodImage(pod, container, { isRestart: step.attempt > 0, onBytes }, context, signal);
+  const image =
+    (await findLastingImage(step, runtime)) ??
+    (await ensurePodImage(pod, container, { isRestart: step.attempt > 0, onBytes }, context, signal));
   events.record(pod, "Normal", "Pulled", image.message, container.name);
   const { initContainers = [], containers } = findLatestPod(pod, context).spec;
   const latest = findLatestByName<typeof container>([...initContainers, ...containers], container);
@@ -184,8 +199,16 @@ export async function startContainer(
   });
   await reportIgnoredLimit(pod, container, context);
   // Containers start before other pods' sandboxes, so that the first pods are Ready long before the last ones.
-  const id = await context.starts.run(() => createAndStart(spec, runtime), { isUrgent: true });
-  events.record(pod, "Normal", "Created", `Created container ${container.name}`, container.name);
+  const begin = async () => {
+    const { runs } = step;
+    if (runs === undefined) return createAndStart(spec, runtime);
+    const ownVariables = buildEnvironment(pod, latest, context.slice(), podFieldValues(pod, context), []);
+    const { startLastingContainer } = await import("./lasting-container.ts");
+    return startLastingContainer(pod, spec, { ...step, runs, ownVariables }, context);
+  };
+  const id = await context.starts.run(begin, { isUrgent: true });
+  if (engineIdOf(id) === id)
+    events.record(pod, "Normal", "Created", `Created container ${container.name}`, container.name);
   await runPostStartHook(pod, container, id, context, signal);
   events.record(pod, "Normal", "Started", `Started container ${container.name}`, container.name);
   return id;
@@ -251,17 +274,15 @@ async function readSeccompProfile(name: string | undefined, context: AgentContex
   }
 }
 
-async function createAndStart(spec: RuntimeContainerSpec, runtime: Runtime): Promise<string> {
-  const id = await withFailureReason("CreateContainerError", () => runtime.create(spec));
-  try {
-    await withFailureReason("RunContainerError", () => runtime.start(id));
-    return id;
-  } catch (thrown) {
-    // An exited container is kept: its program could not be started, and the restart policy now applies.
-    const left = await runtime.inspect(id).catch(() => undefined);
-    if (left?.state !== "exited") await runtime.remove(id).catch(() => {});
-    throw thrown;
-  }
+/** A lasting container keeps its image, so no registry is asked. */
+async function findLastingImage(step: Step<"startContainer">, runtime: Runtime): Promise<LocalImage | undefined> {
+  const [ended] = step.runs ?? [];
+  // Another build may repair a container that has never run.
+  if (ended?.startedAtMs === undefined || ended.image !== step.container.image) return undefined;
+  const image = await runtime.image(ended.imageId);
+  const digest = ended.labels[label.imageDigest];
+  const message = `Container image "${ended.image}" already present on machine`;
+  return image && { ...image, name: image.id, message, ...(digest !== undefined && { digest }) };
 }
 
 /**
@@ -284,7 +305,8 @@ async function runPostStartHook(
 }
 
 export async function removeContainers(containers: readonly PodContainer[], context: AgentContext): Promise<void> {
-  for (const { id } of containers) await context.runtime.remove(id);
+  // The oldest goes first, because the latest run of a lasting container takes the log of the earlier one with it.
+  for (const { id } of containers.toReversed()) await context.runtime.remove(id);
   const groups = new Set(containers.flatMap(({ labels }) => labels[label.group] ?? []));
   for (const group of groups) await context.runtime.removeGroup(group);
 }
@@ -305,15 +327,6 @@ export async function removeFiles(uid: string, context: AgentContext): Promise<v
   await context.mounts.unmountBelow(directory);
   await removeSubPathMountPoints(directory);
   await rm(directory, { recursive: true, force: true });
-}
-
-async function withFailureReason<T>(reason: string, action: () => Promise<T>): Promise<T> {
-  try {
-    return await action();
-  } catch (thrown) {
-    if (thrown instanceof RuntimeUnavailableError) throw thrown;
-    throw new StepError(reason, messageOf(thrown), { cause: thrown });
-  }
 }
 
 /**

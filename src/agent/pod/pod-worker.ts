@@ -303,7 +303,7 @@ export class PodWorker implements ObservedWorker {
   }
 
   #buildPodView(pod: Pod | undefined, observed: ObservedPod, resizes: readonly Resize[]): PodView {
-    const { clock, findAwaitedPod, mayBeReplaced } = this.#context;
+    const { clock, findAwaitedPod, mayBeReplaced, hooks } = this.#context;
     this.#mayRun = pod !== undefined || observed.containers.some(({ state }) => state === "running");
     this.#awaitedPod = pod && findAwaitedPod(this.uid);
     this.#isWaitingForFleet = pod !== undefined && mayBeReplaced(pod);
@@ -325,6 +325,7 @@ export class PodWorker implements ObservedWorker {
         nameTaken: this.isWaitingForName,
         mayBeReplaced: this.#isWaitingForFleet,
         verdicts: this.#observer.verdicts,
+        isLasting: pod !== undefined && hooks.some((each) => each.hasLastingContainers?.(pod)),
       },
     };
   }

@@ -16,6 +16,7 @@ import { boardRestartConditions } from "./board-restart.ts";
 import { withResizeConditions, withResources } from "./container-resizes.ts";
 import { type ContainerFacts, containerStatus } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";
+import { lostFilesConditions } from "./lost-files.ts";
 import { findLatestContainer, type ObservedPod } from "./observed-pod.ts";
 import { activeDeadlineMs, hasFailed, hasFinished, initFailed, initProgress } from "./progress.ts";
 import { endTimeMs } from "./restart.ts";
@@ -163,6 +164,7 @@ function conditionsOf(pod: Pod, facts: PodFacts, findings: Findings, previous: P
   for (const next of [
     ...addedConditions,
     ...(eviction === undefined ? [] : [disruptionCondition(endedByBoard, eviction.message)]),
+    ...lostFilesConditions(facts.observed),
     ...boardRestartConditions(pod, facts.observed, findings.phase, facts.bootId),
     { type: "PodReadyToStartContainers", status: hasSandbox ? "True" : "False" } as const,
     initialized,

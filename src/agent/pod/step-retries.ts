@@ -40,6 +40,11 @@ export class StepRetries {
     return this.#retryAtMs;
   }
 
+  /** How often in a row the step has failed. */
+  countFailures(name: string): number {
+    return this.#attempts.get(name) ?? 0;
+  }
+
   /** Records a failure and schedules the retry. Returns the maximum delay, in seconds. */
   recordFailure(name: string, problem: Problem, nowMs: number): number {
     const attempt = this.#attempts.get(name) ?? 0;

@@ -148,10 +148,15 @@ export class StepRunner {
         await prepareFiles(requirePodInSlice(pod), context, signal);
         this.#filesReady = true;
         return;
-      case "createSandbox":
-        this.#containers.markChanged(await createSandbox(requirePodInSlice(pod), this.#sandboxes, context));
-        this.#sandboxes += 1;
+      case "createSandbox": {
+        const { ended } = step;
+        const attempt = Math.max(this.#sandboxes, (ended?.attempt ?? -1) + 1);
+        const start = { ended, attempt, failures: this.retries.countFailures("") };
+        const id = await createSandbox(requirePodInSlice(pod), start, context);
+        this.#containers.markChanged(id, ...observed.sandboxes.map((sandbox) => sandbox.id));
+        this.#sandboxes = attempt + 1;
         return;
+      }
       case "attachNetwork":
         await attachNetwork(requirePodInSlice(pod), step.sandbox, context);
         this.#attachedSandbox = step.sandbox.id;
@@ -161,9 +166,9 @@ export class StepRunner {
         const onBytes = () => {
           if (this.retries.recordProgress(step.container.name)) onResumed();
         };
-        return this.#containers.markChanged(
-          await startContainer(requirePodInSlice(pod), step, context, signal, onBytes),
-        );
+        const failures = this.retries.countFailures(step.container.name);
+        const id = await startContainer(requirePodInSlice(pod), { ...step, failures }, context, signal, onBytes);
+        return this.#containers.markChanged(id, ...(step.runs ?? []).map((run) => run.id));
       }
     }
   }

@@ -2,7 +2,7 @@
  * The termination messages of containers: the file at `terminationMessagePath`, or the end of the log if a container
  * failed without a message and the pod asks for that.
  */
-import { open, readdir, rm } from "node:fs/promises";
+import { link, open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -34,6 +34,18 @@ export async function mountTerminationMessage(
   // The container may run as any user, who must be able to write the file.
   await makeFile(source, 0o666);
   return { source, target: container.terminationMessagePath, readOnly: false };
+}
+
+/** A container that starts again mounts the file of the attempt that created it. This makes that the file of `attempt`. */
+export async function shareTerminationMessage(
+  podDirectory: string,
+  containerName: string,
+  attempt: number,
+  firstAttempt: string,
+): Promise<void> {
+  const directory = messageDirectory(podDirectory, containerName);
+  await rm(join(directory, firstAttempt), { force: true });
+  await link(join(directory, `${attempt}`), join(directory, firstAttempt));
 }
 
 function messageDirectory(podDirectory: string, containerName: string): string {

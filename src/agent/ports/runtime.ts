@@ -33,6 +33,17 @@ export interface RuntimeContainer {
   readonly finishedAtMs: KernelDate | undefined;
 }
 
+/** Joins an engine's id and the number of a later run of that container; see `withRestarts`. */
+export const runSeparator = ".";
+
+/** The engine's id of the container that a run belongs to. */
+export function engineIdOf(runId: string): string {
+  return runId.split(runSeparator, 1)[0] ?? runId;
+}
+
+/** `Runtime.setLogAside` appends this to the path of a log. */
+export const asideSuffix = ".previous";
+
 /** A container has started or ended, or was removed. */
 export interface ContainerChange {
   readonly id: string;
@@ -73,6 +84,11 @@ export interface RuntimeContainerSpec {
   /** Unique on the engine, which refuses a second container of the same name. So two agents cannot both start it. */
   readonly name: string;
   readonly image: string;
+  /**
+   * The id of an ended run. Its container then gets another run with these labels, and keeps its files and all other
+   * settings. Only for the runtime that `withRestarts` returns.
+   */
+  readonly continues?: string;
   readonly labels: Readonly<Record<string, string>>;
   /** Replaces the image's entrypoint, and also its arguments unless `args` is given. */
   readonly command: readonly string[] | undefined;
@@ -157,6 +173,8 @@ export interface RuntimeLogOptions {
   readonly timestamps: boolean;
   /** Adds no line feed to an unterminated last line. */
   readonly isVerbatim?: boolean;
+  /** Reads the log that `setLogAside` has kept. */
+  readonly isAside?: boolean;
 }
 
 /** An interactive session with a command in a container, or with the container's first process. */
@@ -215,7 +233,10 @@ export interface Runtime {
   readonly isUnchanged?: (container: RuntimeContainer) => boolean;
   /** Creates a container and returns its id. If the name exists already, returns the id of that container. */
   create(spec: RuntimeContainerSpec): Promise<string>;
+  /** Also starts an ended container again, with its files. Those that it has joined must run, or run again. */
   start(id: string): Promise<void>;
+  /** Lets the next run of an ended container begin with an empty log. The log so far replaces the one that was aside. */
+  setLogAside(id: string): Promise<void>;
   /**
    * Limits all containers of a pod together: those that are created with the returned `group`. `sandboxPid` is the first
    * process of its running sandbox. A repeated call changes the limits.

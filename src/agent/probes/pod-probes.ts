@@ -5,6 +5,7 @@ import type { Probe } from "../../api/kinds/probe.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { ObservedPod, PodContainer } from "../pod/observed-pod.ts";
+import { engineIdOf } from "../ports/runtime.ts";
 import type { ProbeAction } from "./probe-action.ts";
 import { type ProbeOutcome, type StartPeriod, startProbeLoop } from "./probe-loop.ts";
 
@@ -70,7 +71,7 @@ export class PodProbes {
       const check = checks.get(id);
       if (check !== undefined) this.#checks.set(id, check);
       const probed = check === undefined ? spec : { ...spec, readinessProbe: check.probe };
-      this.#startProbes(container, probed, wasReportedReady(pod, id));
+      this.#startProbes(container, probed, wasReportedReady(pod, container));
     }
     this.#hasChecked ||= pod !== undefined;
   }
@@ -152,9 +153,10 @@ export class PodProbes {
   }
 }
 
-function wasReportedReady(pod: Pod | undefined, id: string): boolean {
+function wasReportedReady(pod: Pod | undefined, { id, attempt }: PodContainer): boolean {
   const { initContainerStatuses = [], containerStatuses = [] } = pod?.status ?? {};
   return [...initContainerStatuses, ...containerStatuses].some(
-    ({ containerID, ready }) => ready && containerID === `docker://${id}`,
+    ({ containerID, ready, restartCount }) =>
+      ready && containerID === `docker://${engineIdOf(id)}` && restartCount === attempt,
   );
 }

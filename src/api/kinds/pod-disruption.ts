@@ -44,3 +44,9 @@ export function boardRestartsOf({ status }: Pick<Pod, "status">): number {
   const text = findCondition(status.conditions, boardRestarts)?.message ?? "";
   return Number(/^\d{1,9}/.exec(text)?.[0] ?? 0);
 }
+
+/** The reason in the state of a container that `bramble compose stop` or `restart` has ended. */
+export const stoppedByOrder = "Stopped";
+
+/** A pod has this condition, with the status `False`, once a container that should last has been replaced by a new one. */
+export const containersKeptCondition = "bramble.io/ContainersKept";

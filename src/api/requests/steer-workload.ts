@@ -1,6 +1,7 @@
 /** Stops, starts and restarts one workload. Each function throws `ApiError` if it is refused. */
 import { z } from "zod";
 import { pathOfObject } from "../api-path.ts";
+import { type ContainerOrder, containerOrderAnnotation, hasStopOrder } from "../rules/container-order.ts";
 import type { PlainObject } from "../rules/manifests/manifest-object.ts";
 import { setWorkloadStopped, stoppedReplicasAnnotation } from "../rules/stopped-workload.ts";
 import { restartedAtKey } from "../rules/template-essence.ts";
@@ -9,7 +10,19 @@ import type { SendRequest } from "../send-request.ts";
 import { applyObject } from "./apply-object.ts";
 import { deleteObject, mergePatch } from "./plain-objects.ts";
 
+/** The boards follow the order only for a Compose service that is no Job. */
+export async function orderContainers(
+  send: SendRequest,
+  workload: PlainObject,
+  order: Omit<ContainerOrder, "serial">,
+): Promise<void> {
+  // Each order changes the workload, so no two have the same version.
+  const annotations = containerOrderAnnotation.entry({ ...order, serial: workload.metadata.resourceVersion ?? "" });
+  await mergePatch(send, pathOfObject(workload), { metadata: { annotations } }, { fieldManager: "bramble" });
+}
+
 export function setStopped(send: SendRequest, workload: PlainObject, isStopped: boolean): Promise<void> {
+  if (!isStopped && hasStopOrder(workload)) return orderContainers(send, workload, { action: "start" });
   return setWorkloadStopped(workload, isStopped, (patch, fieldManager) =>
     mergePatch(send, pathOfObject(workload), patch, { fieldManager }),
   );
@@ -18,6 +31,7 @@ export function setStopped(send: SendRequest, workload: PlainObject, isStopped: 
 /** Says why a workload that does not run is not started together with others; undefined if it is. */
 export function findReasonToRest(workload: PlainObject): string | undefined {
   const { kind, metadata } = workload;
+  if (hasStopOrder(workload)) return undefined;
   const hasReplicas = kind === "Deployment" || kind === "StatefulSet";
   if (hasReplicas && !metadata.annotations?.[stoppedReplicasAnnotation]) return "has no replicas";
   return readWorkloadState(workload) === "completed" ? "has completed" : undefined;

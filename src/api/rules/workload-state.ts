@@ -1,5 +1,6 @@
 /** Reads from a workload whether it is stopped, runs, or has ended. */
 import { z } from "zod";
+import { hasStopOrder } from "./container-order.ts";
 import type { PlainObject } from "./manifests/manifest-object.ts";
 import { stoppedLabel } from "./stopped-workload.ts";
 
@@ -37,6 +38,7 @@ export function readWorkloadState(object: PlainObject): WorkloadState {
     if (has("Failed")) return "failed";
     return spec.suspend === true ? "stopped" : "starting";
   }
+  if (hasStopOrder(object)) return "stopped";
   if (spec.replicas === 0 || spec.template?.spec.nodeSelector?.[stoppedLabel] !== undefined) return "stopped";
   const counts =
     object.kind === "DaemonSet"

@@ -3,6 +3,7 @@
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import { lastAppliedAnnotation } from "../../api/meta/last-applied-annotation.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
+import { containerOrderAnnotation } from "../../api/rules/container-order.ts";
 import {
   changedByAnnotation,
   failureAnnotation,
@@ -27,6 +28,7 @@ const ownKeys: ReadonlySet<string> = new Set([
   failureAnnotation,
   fateAnnotation,
   changedByAnnotation,
+  containerOrderAnnotation.key,
 ]);
 
 /** The annotations that a ReplicaSet copies from its Deployment, such as the cause of a change. */

@@ -5,13 +5,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
 import type { UsageReading } from "../../agent/ports/machine.ts";
-import type {
-  ContainerChange,
-  Runtime,
-  RuntimeContainer,
-  RuntimeContainerSpec,
-  RuntimeLogOptions,
-} from "../../agent/ports/runtime.ts";
+import type { ContainerChange, Runtime, RuntimeContainer, RuntimeContainerSpec } from "../../agent/ports/runtime.ts";
 import { NoSuchPathError } from "../../agent/ports/runtime.ts";
 import { readDiskSpace } from "../host/measurements/disk-space.ts";
 import { groupUsage } from "../host/measurements/process-group-usage.ts";
@@ -147,7 +141,13 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
       }),
 
     start: async (id) => {
+      oomKills.forget(id);
       await callIgnoringStatuses([304], () => docker.getContainer(id).start());
+    },
+
+    async setLogAside(id) {
+      const logFile = (await inspect(id))?.logFile;
+      if (logFile !== undefined) await (await import("./aside-log.ts")).setLogAside(logFile);
     },
 
     limitTogether: async (podUid, sandboxPid, resources) =>
@@ -186,7 +186,11 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
 
     attach: (id, options) => callEngine(() => attach(docker, id, options)),
 
-    logs: (id, options, signal) => readLogs(docker, id, options, signal),
+    async *logs(id, options, signal) {
+      const logFile = options.isAside === true ? (await inspect(id))?.logFile : undefined;
+      if (logFile === undefined) yield* await callEngine(() => openLogs(docker, id, options, signal));
+      else yield* (await import("./aside-log.ts")).readAsideLog(logFile, options);
+    },
 
     usage,
 
@@ -239,15 +243,6 @@ function withDefaultTag(reference: string): string {
 
 async function* toBuffers(stream: NodeJS.ReadableStream): AsyncGenerator<Buffer> {
   for await (const chunk of stream) yield Buffer.from(chunk);
-}
-
-async function* readLogs(
-  docker: Dockerode,
-  id: string,
-  options: RuntimeLogOptions,
-  signal: AbortSignal,
-): AsyncGenerator<Uint8Array> {
-  yield* await callEngine(() => openLogs(docker, id, options, signal));
 }
 
 async function* readFiles(

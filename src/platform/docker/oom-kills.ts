@@ -8,7 +8,7 @@ import { hasErrorCode } from "../../lib/errors.ts";
 import { forgetOldest } from "../../lib/forget-oldest.ts";
 
 /** The exit code after SIGKILL: 128 + 9. */
-const killedExitCode = 137;
+export const killedExitCode = 137;
 /** How many OOM kills are remembered. Exceeds the number of exited containers that a board keeps. */
 export const killsKeptMax = 1_024;
 /** The buffer size for `/dev/kmsg`. Each read returns one whole record, and fails if the buffer is too small. */
@@ -29,6 +29,12 @@ export class OomKills {
     this.#ids.delete(id);
     this.#ids.add(id);
     forgetOldest(this.#ids, killsKeptMax);
+  }
+
+  /** Call it before a container starts, so that a kill of its earlier run does not count for the next. */
+  forget(id: string): void {
+    for (const record of this.#newRecords()) for (const killed of oomKilledIds(record)) this.recordKill(killed);
+    this.#ids.delete(id);
   }
 
   /** Returns `container`, with `outOfMemory` set if it ended by SIGKILL and an OOM kill was noted or logged. */

@@ -15,6 +15,7 @@ import {
   parseInspected,
   toLimits,
 } from "../docker/docker-container.ts";
+import { killedExitCode } from "../docker/oom-kills.ts";
 import { rawJson } from "./oci-runner.ts";
 import { keepsInputAnnotation } from "./podman-files.ts";
 
@@ -30,6 +31,8 @@ export interface JoinedContainer extends RuntimeContainer {
 export interface PodmanContainer extends JoinedContainer {
   /** The directory of the container's writable layer. */
   readonly layer: string | undefined;
+  /** The time of the last end that Podman has recorded, as it writes it. */
+  readonly recordedEnd: string;
 }
 
 export interface CreateContext extends EngineAbilities {
@@ -44,8 +47,21 @@ export interface CreateContext extends EngineAbilities {
   readonly processLimits: readonly { readonly type: string; readonly soft: number; readonly hard: number }[];
 }
 
-/** The first process of each joined container, by its id, as JSON. */
+/** The first process of each joined container, by its id, as JSON; 0 if it is joined by a path without that number. */
 export const joinsLabel = "bramble.io/joins";
+
+/** A link to the namespaces of a container that others join. It outlasts a restart of the container, unlike its process id. */
+export function namespacesLink({ directory }: JoinedContainer): string {
+  return join(directory, "bramble-namespaces");
+}
+
+/** Files beside a container's log, for facts that Podman lacks. They are removed with the container. */
+export const noteFiles = {
+  /** Why a start failed, which Podman 4.3 does not record. */
+  startError: "bramble-start-error",
+  /** The `recordedEnd` at the last start, which Podman keeps until the next end. */
+  earlierEnd: "bramble-earlier-end",
+} as const;
 
 /** The sysctls that Docker sets in each network namespace that it creates. */
 const dockerSysctls = { "net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 2147483647" };
@@ -68,10 +84,11 @@ export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateConte
     typeof namespace === "string" ? undefined : context.joined.get(namespace.sandbox);
   const namespace = (which: RuntimeContainerSpec["network"], file: string, own: string) => {
     const other = joined(which);
-    if (other !== undefined) return { nsmode: "path", value: join(other.namespaces, file) };
+    if (other !== undefined)
+      return { nsmode: "path", value: join(other.pid === 0 ? other.namespaces : namespacesLink(other), file) };
     return { nsmode: which === "host" ? "host" : own };
   };
-  const joins = Object.fromEntries(Array.from(context.joined, ([id, { pid }]) => [id, pid]));
+  const joins = Object.fromEntries(context.joined.keys().map((id) => [id, 0]));
   const isOnBoard = spec.network === "host";
   return {
     name: spec.name,
@@ -214,7 +231,12 @@ function signalNumber(name: string): number {
 }
 
 const inspected = z.looseObject({
-  State: z.looseObject({ Status: z.string(), Running: z.boolean(), Error: z.string().default("") }),
+  State: z.looseObject({
+    Status: z.string(),
+    Running: z.boolean(),
+    Error: z.string().default(""),
+    FinishedAt: z.string().default(""),
+  }),
   LogPath: z.string(),
   Config: z.looseObject({ Hostname: z.string().catch("") }),
   GraphDriver: z
@@ -227,12 +249,12 @@ const inspected = z.looseObject({
 const interruptedExitCode = 255;
 
 /**
- * Parses Podman's answer to `GET /containers/<id>/json`. `startError` is the cause of a failed start, if Podman omits
- * it. `bootMs` is when the board started.
+ * Parses Podman's answer to `GET /containers/<id>/json`. `readNote` returns the text of one of `noteFiles`, or an empty
+ * one. `bootMs` is when the board started.
  */
 export function parsePodmanContainer(
   answer: unknown,
-  startError: (directory: string) => string,
+  readNote: (path: string) => string,
   bootMs: KernelDate,
 ): PodmanContainer {
   const found = inspected.parse(answer);
@@ -243,9 +265,12 @@ export function parsePodmanContainer(
     ...found.State,
     Status: isNew ? "created" : status,
     Running: isRunning || status === "stopping",
-    Error: recorded || (isNew ? startError(directory) : ""),
+    Error: recorded || (isNew ? readNote(join(directory, noteFiles.startError)) : ""),
   };
-  const container = parseInspected({ ...found, State });
+  const earlierEnd = readNote(join(directory, noteFiles.earlierEnd));
+  const parsed = parseInspected({ ...found, State });
+  const container =
+    earlierEnd === "" ? parsed : withoutEarlierEnd(parsed, earlierEnd === found.State.FinishedAt && !State.Running);
   return {
     ...container,
     ...correctExitState(container, bootMs),
@@ -254,7 +279,14 @@ export function parsePodmanContainer(
     directory,
     namespaces: `/proc/${container.pid}/ns`,
     layer: found.GraphDriver?.Data.UpperDir,
+    recordedEnd: found.State.FinishedAt,
   };
+}
+
+/** Drops what Podman still shows of a container's earlier run: an OOM kill, and its end if a power cut has ended this run. */
+function withoutEarlierEnd(container: RuntimeContainer, isInterrupted: boolean): RuntimeContainer {
+  const outOfMemory = container.outOfMemory && container.exitCode === killedExitCode && !isInterrupted;
+  return { ...container, outOfMemory, ...(isInterrupted && { finishedAtMs: undefined }) };
 }
 
 /** Corrects the state after a power cut: Podman 4 shows an interrupted container as new, Podman 5 as successful. */

@@ -1,7 +1,7 @@
 /** Implements `Runtime` for Podman. It reuses the Docker runtime except where Podman behaves differently. */
 
 import { existsSync, readFileSync } from "node:fs";
-import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
+import { mkdtemp, readlink, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { hostname, tmpdir, uptime } from "node:os";
 import { dirname, join } from "node:path";
 import type Dockerode from "dockerode";
@@ -19,6 +19,7 @@ import { digestPattern, fullImageName, isImageName } from "../../api/rules/image
 import { kernelDate } from "../../lib/dates.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
+import { readAsideLog, setLogAside } from "../docker/aside-log.ts";
 import { dial } from "../docker/dial.ts";
 import { callEngine, callIgnoringStatuses, httpStatusOf } from "../docker/docker-errors.ts";
 import { followEvents } from "../docker/docker-events.ts";
@@ -40,6 +41,8 @@ import {
   type JoinedContainer,
   joinedIds,
   joinsLabel,
+  namespacesLink,
+  noteFiles,
   type PodmanContainer,
   parsePodmanContainer,
   toResources,
@@ -113,7 +116,7 @@ export function podmanRuntime(
 
   const inspectOnce = (id: string) =>
     callIgnoringStatuses([404], async () =>
-      oomKills.withOomFlag(parsePodmanContainer(await docker.getContainer(id).inspect(), readStartError, bootMs)),
+      oomKills.withOomFlag(parsePodmanContainer(await docker.getContainer(id).inspect(), readNote, bootMs)),
     );
   const lacksConmon = (id: string) =>
     callIgnoringStatuses([404], async () => {
@@ -167,18 +170,18 @@ export function podmanRuntime(
     }
   };
 
-  const requireRunning = async (id: string, pid?: number): Promise<JoinedContainer> => {
+  const prepareJoin = async (id: string, pid?: number): Promise<JoinedContainer> => {
     const container = await inspectAny(id);
-    if (container?.state === "running" && container.pid === (pid ?? container.pid)) return container;
-    throw new Error("cannot join the namespaces of a container that is not running");
+    if (container?.state !== "running" || container.pid !== (pid || container.pid))
+      throw new Error("cannot join the namespaces of a container that is not running");
+    if (container.pid !== 0) await linkNamespaces(container);
+    return container;
   };
 
   const create = async (spec: RuntimeContainerSpec, seccompFile: string | undefined) => {
     const image = await findPodmanName(docker, spec.image);
     if (image === undefined) throw new Error(`No such image: ${spec.image}`);
-    const joined = new Map(
-      await Promise.all(joinedIds(spec).map(async (id) => [id, await requireRunning(id)] as const)),
-    );
+    const joined = new Map(await Promise.all(joinedIds(spec).map(async (id) => [id, await prepareJoin(id)] as const)));
     const context = { ...abilities, image, joined, seccompFile, processLimits, boardHostname: hostname() };
     try {
       return createdSchema.parse(
@@ -228,13 +231,25 @@ export function podmanRuntime(
       if (container?.state === "running") return;
       // Check that the joined containers still run: namespaces are joined by process id, which may have been reused.
       const joins = joinsSchema.parse(JSON.parse(container?.labels[joinsLabel] ?? "{}"));
-      for (const [joined, pid] of Object.entries(joins)) await requireRunning(joined, pid);
+      for (const [joined, pid] of Object.entries(joins)) await prepareJoin(joined, pid);
+      if (container?.startedAtMs !== undefined) {
+        await writeNote(join(container.directory, noteFiles.earlierEnd), container.recordedEnd);
+        // Podman starts nothing while it takes a container whose conmon was killed for running.
+        if ((await inspectOnce(id))?.state === "running") await runtime.stop(id, 0).catch(() => {});
+      }
+      forget(id);
       try {
         await runtime.start(id);
       } catch (thrown) {
-        if (container !== undefined) await recordStartError(container.directory, messageOf(thrown));
+        if (container !== undefined)
+          await writeNote(join(container.directory, noteFiles.startError), messageOf(thrown));
         throw thrown;
       }
+    },
+
+    async setLogAside(id) {
+      const logFile = (await inspectAny(id))?.logFile;
+      if (logFile !== undefined) await setLogAside(logFile);
     },
 
     async resize(id, resources) {
@@ -285,7 +300,9 @@ export function podmanRuntime(
       const container = await inspect(id);
       if (container === undefined) throw new Error("No such container");
       const hasEnded = async () => !hasProcess(container.pid) && (await inspect(id))?.state !== "running";
-      if (container.logFile !== undefined) yield* readPodmanLog(container.logFile, options, hasEnded, signal);
+      if (container.logFile === undefined) return;
+      if (options.isAside === true) yield* readAsideLog(container.logFile, options);
+      else yield* readPodmanLog(container.logFile, options, hasEnded, signal);
     },
 
     // Podman also gives digests to images that were loaded or built, so none is known to be from a registry.
@@ -368,16 +385,20 @@ function callLibpodApi(
   return dial(docker, { path: `/v4.3.0/libpod/${path}`, method, statusCodes, options });
 }
 
-/** The file that records why a start failed, which Podman 4.3 does not. It is removed with the container. */
-const startErrorFile = "bramble-start-error";
-
-function recordStartError(directory: string, error: string): Promise<void> {
-  // Ignore write errors, such as a full disk. The container then counts as new, and is created again.
-  return writeFile(join(directory, startErrorFile), error).catch(() => {});
+/** Points the container's link at its present process. */
+async function linkNamespaces(container: JoinedContainer): Promise<void> {
+  const link = namespacesLink(container);
+  if ((await readlink(link).catch(() => undefined)) === container.namespaces) return;
+  await rm(link, { force: true });
+  await symlink(container.namespaces, link);
 }
 
-function readStartError(directory: string): string {
-  const path = join(directory, startErrorFile);
+function writeNote(path: string, text: string): Promise<void> {
+  // A full disk must not prevent a start. Without its note, a container only shows less about its end.
+  return writeFile(path, text, { flush: true }).catch(() => {});
+}
+
+function readNote(path: string): string {
   return existsSync(path) ? readFileSync(path, "utf8") : "";
 }
 

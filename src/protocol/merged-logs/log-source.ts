@@ -59,7 +59,8 @@ export function listLogSources({ metadata, spec, status }: Pod): LogSource[] {
     const isRunning = state.running !== undefined;
     const ended = state.terminated ?? lastState.terminated;
     if (!isRunning && ended === undefined) return [];
-    const run = (isRunning ? containerID : ended?.containerID) ?? String(restartCount);
+    // A Compose service's container keeps its id when it starts again.
+    const run = `${(isRunning ? containerID : ended?.containerID) ?? ""} ${restartCount}`;
     return { board: spec.nodeName ?? "", namespace, pod, uid, container, run, isRunning };
   });
 }

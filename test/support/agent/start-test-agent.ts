@@ -1,6 +1,8 @@
 /** Starts a board context and an agent for a test, with default options. */
 
 import { type BoardContext, type BoardContextOptions, openBoardContext } from "../../../src/agent/board-context.ts";
+import { RestartRecords } from "../../../src/agent/engine/restart-records.ts";
+import { withRestarts } from "../../../src/agent/engine/with-restarts.ts";
 import type { OpenExtension } from "../../../src/agent/extension.ts";
 import type { NameResolution } from "../../../src/agent/pod/pod-files.ts";
 import { type Agent, type AgentOptions, startAgent } from "../../../src/agent/start-agent.ts";
@@ -64,6 +66,7 @@ export async function startTestAgent(
   });
   const agent = await startAgent(context, {
     ...options,
+    runtime: withRestarts(options.runtime, await RestartRecords.open(options.dataDir, options.log)),
     claims,
     spareSpace: claims.directories.trash,
     streams: given.streamsOfClaims?.(claims, context) ?? options.streams,

@@ -1,12 +1,13 @@
 /** Restarts, stops and starts an application. None of these waits for the pods. */
 
-import { findReasonToRest, restartWorkload, setStopped, startWorkload } from "../../../api/requests/steer-workload.ts";
+import { findReasonToRest, restartWorkload, startWorkload } from "../../../api/requests/steer-workload.ts";
 import type { Application } from "../../../api/rules/applications/find-applications.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { isWorkloadActive, readWorkloadState } from "../../../api/rules/workload-state.ts";
 import type { RequestSession } from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { deleteFailedRuns } from "../../compose/contract/apply/run-again.ts";
+import { repeatFailedRuns } from "../../compose/contract/apply/run-again.ts";
+import { stopWorkload } from "../../compose/contract/stop-service.ts";
 import { describeUnkeptData } from "../../compose/contract/unkept-data.ts";
 import { listPodsOf } from "./application-pods.ts";
 import { refuseOwned } from "./owner.ts";
@@ -37,7 +38,7 @@ export async function restartApplication(session: RequestSession, application: A
 export async function stopApplication(session: RequestSession, application: Application): Promise<void> {
   await refuseOwned(session, application);
   for (const workload of requireWorkloads(application).filter(isWorkloadActive))
-    await setStopped(session.request, workload, true);
+    await stopWorkload(session.request, workload);
 }
 
 /** Starts the workloads that are stopped or have failed. A completed Job only runs again if it is the whole application. */
@@ -45,7 +46,7 @@ export async function startApplication(session: RequestSession, application: App
   await refuseOwned(session, application);
   const workloads = requireWorkloads(application);
   const lasting = workloads.filter(({ kind }) => kind !== "Job");
-  if (application.type === "compose") await deleteFailedRuns(session, application.namespace, lasting, false);
+  if (application.type === "compose") await repeatFailedRuns(session, application.namespace, lasting, false);
   const idle = workloads.filter((each) => !isWorkloadActive(each));
   const due = idle.filter((each) => findReasonToRest(each) === undefined);
   const wouldStayIdle = due.length === 0 && idle.length === workloads.length;

@@ -9,7 +9,7 @@ import { sameJson } from "../../../lib/same-json.ts";
 import { openProject } from "../../compose/contract/apply/apply-project.ts";
 import { findBorrowedRights, noBorrowedRights } from "../../compose/contract/apply/borrowed-rights.ts";
 import { planProject } from "../../compose/contract/apply/plan-project.ts";
-import { deleteFailedRuns } from "../../compose/contract/apply/run-again.ts";
+import { repeatFailedRuns } from "../../compose/contract/apply/run-again.ts";
 import { keepProject, type ProjectInputs } from "../../compose/contract/kept-project.ts";
 import { pastedFile } from "../../compose/contract/same-name.ts";
 import { readTrust } from "../../compose/contract/trusted-files.ts";
@@ -58,7 +58,7 @@ export async function planFileUndo(
       return applyObject(isDryRun ? ignoring.request : send, pathOfObject(object), object, options);
     };
     for (const object of objects.filter(({ kind }) => kind !== "Job")) await write(object, true);
-    await deleteFailedRuns(session, namespace, objects, false);
+    await repeatFailedRuns(session, namespace, objects, false);
     for (const object of objects) await write(object, false);
     for (const object of leftovers) await deleteObject(send, object);
     const { name } = secrets.previous.metadata;

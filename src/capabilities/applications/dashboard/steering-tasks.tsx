@@ -1,6 +1,8 @@
 /** The questions and answers of Restart, Stop, Start, Undo and Back up. */
+
 import { setStopped } from "../../../api/requests/steer-workload.ts";
 import type { Task } from "../../../dashboard/parts/actions.tsx";
+import { stopWorkload } from "../../compose/contract/stop-service.ts";
 import { backUpApplication } from "../contract/backup.ts";
 import { listRestartWarnings, restartApplication, startApplication, stopApplication } from "../contract/steer.ts";
 import { planUndo } from "../contract/undo.ts";
@@ -39,7 +41,8 @@ export function planStart(subject: Subject): Task {
 /** The commands refuse what git or Helm owns. The page can ask instead, and its button has done that. */
 async function setOwnedStopped({ api, application }: Subject, isStopped: boolean): Promise<void> {
   const lasting = application.workloads.filter(({ kind }) => kind !== "Job" && kind !== "CronJob");
-  for (const workload of lasting) await setStopped(api.send, workload, isStopped);
+  for (const workload of lasting)
+    await (isStopped ? stopWorkload(api.send, workload) : setStopped(api.send, workload, false));
 }
 
 export async function planUndoTask({ session, application }: Subject): Promise<Task> {

@@ -1,8 +1,7 @@
-/** Finds the services that an apply starts again, as `docker compose up` does: it deletes their Jobs or pods first. */
+/** Finds the services that an apply starts again, as `docker compose up` does. */
 import { z } from "zod";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { appNameLabel } from "./annotations.ts";
-import { imageVolumesKeptCondition, startedWithoutClaims } from "./image-volumes.ts";
 import { lifecycleAnnotation } from "./lifecycle.ts";
 import { readProjectLabel } from "./workload-data.ts";
 
@@ -21,18 +20,16 @@ export function isFailedComposeJob(live: PlainObject): boolean {
   return conditions.some(({ type, status }) => (type === "Failed" || type === "FailureTarget") && status === "True");
 }
 
-/** Whether the pod is not Ready because a container has ended. Excludes a pod that has the only copy of some data. */
+/** Whether the pod is not Ready because a container has ended. */
 function isEndedPod(live: PlainObject): boolean {
   if (live.kind !== "Pod" || live.metadata["deletionTimestamp"] !== undefined) return false;
   if (live.metadata.annotations?.[lifecycleAnnotation.key] === undefined) return false;
   const { phase, conditions = [], containerStatuses = [] } = statusSchema.parse(live["status"]);
-  if (conditions.some(({ type, reason }) => type === imageVolumesKeptCondition && reason === startedWithoutClaims))
-    return false;
   const isReady = conditions.some(({ type, status }) => type === "Ready" && status === "True");
   return phase === "Running" && !isReady && containerStatuses.some(({ state }) => state.terminated !== undefined);
 }
 
-/** Whether `live`, an object of the project's namespace, must be deleted before `objects` are applied. */
+/** Whether `live`, an object of the project's namespace, must run again when `objects` are applied. */
 export function mustRunAgain(live: PlainObject, objects: readonly PlainObject[]): boolean {
   const { name, labels } = live.metadata;
   if (isFailedComposeJob(live)) return objects.some(({ kind, metadata }) => kind === "Job" && metadata.name === name);

@@ -1,7 +1,8 @@
-/** Copies the lifecycle annotation of a Compose service's workload to its pods. In the template, a change would be a rollout. */
+/** Copies the lifecycle annotation and the container order of a Compose service's workload to its pods. In the template, a change would be a rollout. */
 
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
+import { containerOrderAnnotation, hasStopOrder } from "../../../api/rules/container-order.ts";
 import { type Controller, done, type Outcome } from "../../../client/controller.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
@@ -9,31 +10,44 @@ import { objectKey } from "../../../client/object-cache.ts";
 import { lifecycleAnnotation } from "../contract/lifecycle.ts";
 import type { ComposeServices } from "./image-volumes/compose-services.ts";
 import { toComposeService } from "./image-volumes/plan.ts";
+import { startsAfterPlugin } from "./starts-after.ts";
 
 const { key: lifecycleKey } = lifecycleAnnotation;
 
-/** Returns the annotation that the pod must get; undefined if it has it, or if its workload has none. */
-function findMissingAnnotation(pod: Pod, services: ComposeServices): Record<string, string> | undefined {
-  const text = services.find(pod)?.workload.metadata.annotations?.[lifecycleKey];
-  return text === undefined || text === pod.metadata.annotations?.[lifecycleKey] ? undefined : { [lifecycleKey]: text };
+const { key: orderKey } = containerOrderAnnotation;
+
+/** Returns the annotations that the pod must get. `null` removes one. */
+function findChanges(pod: Pod, services: ComposeServices): Record<string, string | null> {
+  const wanted = services.find(pod)?.workload.metadata.annotations;
+  if (wanted?.[lifecycleKey] === undefined) return {};
+  const changed = [lifecycleKey, orderKey].filter((key) => wanted[key] !== pod.metadata.annotations?.[key]);
+  return Object.fromEntries(changed.map((key) => [key, wanted[key] ?? null]));
 }
 
 /** Annotates a new pod before it is created, so that its board never starts it without the annotation. */
 export function withLifecycle(pod: Pod, services: ComposeServices): Pod {
-  const missing = findMissingAnnotation(pod, services);
-  if (missing === undefined) return pod;
-  return { ...pod, metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, ...missing } } };
+  const added = Object.entries(findChanges(pod, services)).flatMap(([key, text]) =>
+    text === null ? [] : [[key, text]],
+  );
+  if (added.length === 0) return pod;
+  const annotations = { ...pod.metadata.annotations, ...Object.fromEntries(added) };
+  return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
 export function lifecycleController(context: ControllerContext, services: ComposeServices): Controller {
   const pods = context.informers.for(podResource);
   const isOutdated = (pod: Pod) =>
-    !isPodFinished(pod) && !isTerminating(pod) && findMissingAnnotation(pod, services) !== undefined;
+    !isPodFinished(pod) && !isTerminating(pod) && Object.keys(findChanges(pod, services)).length > 0;
+  // A stopped pod is bound already, so the scheduler cannot hold back its start for `depends_on`.
+  const dependencies = startsAfterPlugin(context, hasStopOrder);
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const pod = pods.cache.get(key);
     if (pod === undefined || !isOutdated(pod)) return done;
-    const metadata = { uid: pod.metadata.uid, annotations: findMissingAnnotation(pod, services) };
+    const annotations = findChanges(pod, services);
+    if (hasStopOrder(pod) && dependencies.whyWaits?.(pod) !== undefined) delete annotations[orderKey];
+    if (Object.keys(annotations).length === 0) return done;
+    const metadata = { uid: pod.metadata.uid, annotations };
     const written = await context.client.mergePatch(podResource, pod.metadata, { metadata }, signal);
     await pods.whenCaughtUp(written.metadata.resourceVersion, signal);
     return done;
@@ -42,6 +56,7 @@ export function lifecycleController(context: ControllerContext, services: Compos
   return defineController(context, {
     name: "compose-lifecycle",
     watches: [
+      ...(dependencies.watches ?? []),
       watch(pods, ({ type, key, object }) => (type !== "deleted" && isOutdated(object) ? [key] : [])),
       ...Array.from(services.workloads.values(), (informer) =>
         watch(informer, ({ object }) => {

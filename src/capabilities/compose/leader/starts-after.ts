@@ -1,8 +1,10 @@
 /** Delays scheduling a pod until other pods reach a given state, like `depends_on` in a Compose file. */
 
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import { stoppedByOrder } from "../../../api/kinds/pod-disruption.ts";
 import { isTerminating } from "../../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
+import { hasStopOrder } from "../../../api/rules/container-order.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { watch } from "../../../client/define-controller.ts";
 import { objectKey } from "../../../client/object-cache.ts";
@@ -19,10 +21,11 @@ import {
   readAwaitedSiblings,
 } from "../contract/lifecycle.ts";
 
-export function startsAfterPlugin({ informers }: ControllerContext): SchedulerPlugin {
+/** `mayWait` chooses the pods that the watches wake. */
+export function startsAfterPlugin({ informers }: ControllerContext, mayWait = isPending): SchedulerPlugin {
   const pods = informers.for(podResource);
   const podsByApp = pods.cache.indexBy(appKeys);
-  const waitingByApp = pods.cache.indexBy((pod) => (isPending(pod) ? dependencyKeys(pod) : []));
+  const waitingByApp = pods.cache.indexBy((pod) => (mayWait(pod) ? dependencyKeys(pod) : []));
   const dependentPodKeys = (pod: Pod) => appKeys(pod).flatMap((app) => waitingByApp.get(app).map(objectKey));
   return {
     whyWaits: (pod) => describeUnmetDependency(pod, (app) => podsByApp.get(app)),
@@ -92,13 +95,23 @@ function listLatestPods(pods: readonly Pod[]): readonly Pod[] {
 type AwaitedState = Pick<Dependency, "state" | "container">;
 
 export function hasState(pod: Pod, { state, container }: AwaitedState): boolean {
+  // A stopped pod stays Ready, so that nothing takes it for broken.
+  if (state !== "completed" && isStoppedByOrder(pod)) return false;
   if (state === "healthy") return isConditionTrue(pod.status.conditions, "Ready");
   if (state === "started") return pod.status.phase !== "Pending";
   if (container === undefined) return pod.status.phase === "Succeeded";
   return listExitCodes(pod, container).includes(0);
 }
 
+function isStoppedByOrder(pod: Pod): boolean {
+  return (
+    hasStopOrder(pod) ||
+    (pod.status.containerStatuses ?? []).some(({ state }) => state.terminated?.reason === stoppedByOrder)
+  );
+}
+
 export function hasFailed(pod: Pod, { state, container }: AwaitedState): boolean {
+  if (isStoppedByOrder(pod)) return false;
   if (isFailing(pod) || listExitCodes(pod, container).some((code) => code !== 0)) return true;
   return state === "healthy" && findCondition(pod.status.conditions, healthyCondition)?.status === "False";
 }

@@ -75,8 +75,10 @@ export class DemoRuntime extends SimulatedRuntime {
   }
 
   #printSoon(id: string, count: number): void {
+    const startedMs = this.#startedMs.get(id);
     this.#clock.after(lineEveryMs, () => {
-      if (!this.#startedMs.has(id)) return;
+      // A later run of the container prints its own lines.
+      if (this.#startedMs.get(id) !== startedMs) return;
       this.print(id, `Simulated line ${count}: ${this.#complaint ?? "all is well."}`);
       this.#printSoon(id, count + 1);
     });

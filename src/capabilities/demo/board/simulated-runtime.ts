@@ -21,7 +21,8 @@ import { SimulatedLog, SimulatedSession } from "./simulated-output.ts";
 
 interface Simulated {
   spec: RuntimeContainerSpec;
-  readonly log: SimulatedLog;
+  log: SimulatedLog;
+  logAside?: SimulatedLog;
   seen: RuntimeContainer;
 }
 
@@ -213,20 +214,33 @@ export class SimulatedRuntime implements Runtime {
     const startedAtMs = kernelNow(this.#options.clock);
     if (this.#options.hasProgram?.(container.spec) === false) {
       const error = "exec: executable file not found in $PATH";
-      container.seen = { ...container.seen, state: "exited", exitCode: 127, error, finishedAtMs: startedAtMs };
+      const { finishedAtMs = startedAtMs } = container.seen;
+      container.seen = { ...container.seen, state: "exited", exitCode: 127, error, finishedAtMs };
       throw new Error(error);
     }
+    const earlierMs = kernelMs(container.seen.startedAtMs ?? kernelDate(-1));
     container.seen = {
       ...container.seen,
       state: "running",
       pid: 1000 + this.#count,
-      startedAtMs,
-      finishedAtMs: undefined,
+      exitCode: 0,
+      error: "",
+      // Two starts never have the same time, even if a test's clock stands still.
+      startedAtMs:
+        earlierMs >= kernelMs(startedAtMs) && earlierMs - kernelMs(startedAtMs) < 1
+          ? kernelDate(earlierMs + 0.01)
+          : startedAtMs,
     };
     container.log.begin();
     this.#tell(container, true);
     const exitCode = this.#options.endsAtOnce?.(container.spec);
     if (exitCode !== undefined) this.exit(id, exitCode);
+  }
+
+  async setLogAside(id: string): Promise<void> {
+    const container = this.#find(id);
+    container.logAside = container.log;
+    container.log = new SimulatedLog();
   }
 
   async resize(id: string, resources: RuntimeContainerSpec["resources"]): Promise<void> {
@@ -297,7 +311,8 @@ export class SimulatedRuntime implements Runtime {
   }
 
   async *logs(id: string, options: RuntimeLogOptions, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    yield* this.#find(id).log.read(options, signal);
+    const { log, logAside } = this.#find(id);
+    yield* (options.isAside === true ? logAside : log)?.read(options, signal) ?? [];
   }
 
   /** Simulated processes use no CPU time. */

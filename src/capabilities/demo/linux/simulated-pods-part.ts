@@ -9,6 +9,8 @@ import {
   streamServersList,
   volumeUseService,
 } from "../../../agent/agent-services.ts";
+import { RestartRecords } from "../../../agent/engine/restart-records.ts";
+import { withRestarts } from "../../../agent/engine/with-restarts.ts";
 import type { PodNetwork } from "../../../agent/ports/network.ts";
 import type { Runtime } from "../../../agent/ports/runtime.ts";
 import { startAgent } from "../../../agent/start-agent.ts";
@@ -66,11 +68,12 @@ export function simulatedPodsPart(
       const { board, services, desired, link, isConnected, clock, random } = context;
       const podCount = () => [...desired.slice.value.view.pods.values()].filter((pod) => !isPodFinished(pod)).length;
       const gauge = simulateGauge(clock, random, podCount, peculiarity);
-      const usage = new PodUsageWatch(({ id }) => runtime.usage(id), clock);
+      const runs = withRestarts(runtime, await RestartRecords.open(board.directory.path, context.log));
+      const usage = new PodUsageWatch(({ id }) => runs.usage(id), clock);
       const agent = await startAgent(context, {
         ...services,
         dataDir: board.directory.path,
-        runtime,
+        runtime: runs,
         network,
         mounts: system.mounts,
         directoryUse: system.directoryUse,

@@ -1,8 +1,10 @@
 /** Notes what happens to pods while no voter sees it, and why the board shuts down. */
+
 import type { BoardContext } from "../../../agent/board-context.ts";
 import type { AgentExtension } from "../../../agent/extension.ts";
 import { workloadOf } from "../../../agent/pod/observed-pod.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
+import { stoppedByOrder } from "../../../api/kinds/pod-disruption.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import { isPlainObject } from "../../../api/meta/schema.ts";
 import { findGroup } from "../../../api/rules/applications/application-ref.ts";
@@ -21,7 +23,7 @@ export function historyExtension(
   { bootId, slice, isCutOff }: HistoryExtensionOptions,
 ): AgentExtension {
   /** The ids of each pod's failed containers, as last seen. */
-  const failedIds = new Map<string, readonly (string | undefined)[]>();
+  const failedIds = new Map<string, readonly string[]>();
   return {
     podSeen(pod, status) {
       const { uid = "", deletionTimestamp } = pod.metadata;
@@ -52,9 +54,10 @@ export function describePod(pod: Pod) {
 function listFailures(status: PodStatus | undefined) {
   return [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap((each) => {
     const end = each.state?.terminated ?? each.lastState?.terminated;
-    if (end === undefined || end.exitCode === 0) return [];
+    if (end === undefined || end.exitCode === 0 || end.reason === stoppedByOrder) return [];
     return {
-      id: end.containerID,
+      // A Compose service's container keeps its id when it starts again.
+      id: `${end.containerID} ${end.startedAt} ${end.finishedAt}`,
       container: each.name,
       exitCode: end.exitCode,
       outOfMemory: end.reason === "OOMKilled",

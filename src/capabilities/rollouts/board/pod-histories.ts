@@ -47,7 +47,9 @@ export class PodHistories {
     if (known !== undefined && (status === undefined || known.status === status)) return false;
     const tracked: TrackedPod = { ...known, status: status ?? {} };
     this.#trackedPods.set(uid, tracked);
-    const ids = allContainerStatuses(tracked.status).flatMap(({ containerID }) => containerID ?? []);
+    const ids = allContainerStatuses(tracked.status).flatMap(({ containerID, restartCount }) =>
+      containerID === undefined ? [] : `${containerID} ${restartCount}`,
+    );
     if (ids.length > 0) tracked.begunAtMs ??= this.#context.clock.monotonicMs();
     if (isReady(tracked.status) && tracked.proof?.containers !== ids.join()) {
       const isAdopted = known === undefined && good?.pod.metadata.uid === uid;

@@ -3,6 +3,7 @@ import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { isPodActive, isPodReady } from "../../../api/kinds/pod-state.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
+import { hasStopOrder } from "../../../api/rules/container-order.ts";
 import { findPinOfPod, readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import { fullImageName } from "../../../api/rules/images/image-name.ts";
 import { loadedImageName, namespacePinName } from "../../../api/rules/images/pod-images.ts";
@@ -124,7 +125,7 @@ function findOfflineWriter(workload: Workload, pods: readonly Pod[], offline: Re
 
 function findObstacle(informers: SharedInformers, workload: Workload, pods: readonly Pod[]): string | undefined {
   const { spec } = workload;
-  const isStopped = getTemplate(workload).spec.nodeSelector?.[stoppedLabel] !== undefined;
+  const isStopped = hasStopOrder(workload) || getTemplate(workload).spec.nodeSelector?.[stoppedLabel] !== undefined;
   if (isStopped || ("replicas" in spec && spec.replicas === 0) || ("suspend" in spec && spec.suspend))
     return "the workload is stopped, so the build cannot be tested";
   if (("paused" in spec && spec.paused) || readBooleanAnnotation(workload, pausedAnnotation))

@@ -16,6 +16,8 @@ import {
   uplinkUseService,
   volumeUseService,
 } from "../../../agent/agent-services.ts";
+import { RestartRecords } from "../../../agent/engine/restart-records.ts";
+import { withRestarts } from "../../../agent/engine/with-restarts.ts";
 import { systemLogDirectory } from "../../../agent/logs/log-links.ts";
 import { PodLogs } from "../../../agent/logs/pod-logs.ts";
 import type { ManifestSource } from "../../../agent/ports/manifests.ts";
@@ -108,9 +110,10 @@ async function startPods(context: Context) {
   const makesBareSandboxes = board.identity.firstVersion !== undefined;
   const onDamage = (damage: string): void => health.recordRepair("pods", damage);
   const onCommandFaults = (faults: readonly Fault[]): void => health.set("probes", faults);
+  const engine = await openRuntime(socketPath, { makesBareSandboxes, onDamage, onCommandFaults });
   const logs = new PodLogs({
     ...context,
-    runtime: await openRuntime(socketPath, { makesBareSandboxes, onDamage, onCommandFaults }),
+    runtime: withRestarts(engine, await RestartRecords.open(dataDir, log)),
     budget: context.upkeep.keptLogs,
     linkDirectory: systemLogDirectory,
     findKeptDirectory: () => keptLogsDirectory(socketPath),

@@ -1,7 +1,10 @@
 /** Connects `bramble local` to this machine: its data directory, its engine, and the bramble that may run here. */
+
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
+import { RestartRecords } from "../../../agent/engine/restart-records.ts";
+import { withRestarts } from "../../../agent/engine/with-restarts.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { LocalPods } from "../../../cli/local/local-pods.ts";
 import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
@@ -46,7 +49,7 @@ export async function openLocalPods(dataDir: string, warn: (line: string) => voi
     ...(hasSlice ? await orNone(readSlicePods(directory, node, scratchDir)) : []),
     ...(await orNone(readStaticPods(directory, node))),
   ];
-  const runtime = await openRuntime(socketPath);
+  const runtime = withRestarts(await openRuntime(socketPath), RestartRecords.follow(directory));
   return enginePods({ node, runtime, stored, clock, terminal: process, isBrambleRunning, kill });
 }
 

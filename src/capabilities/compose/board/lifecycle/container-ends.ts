@@ -10,6 +10,7 @@ import { findLatestContainer, type ObservedPod } from "../../../../agent/pod/obs
 import { podDirectory } from "../../../../agent/pod/pod-mounts.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { jsonAs } from "../../../../lib/parse-json.ts";
+import { sameJson } from "../../../../lib/same-json.ts";
 import { type ContainerEnd, containerEndSchema } from "./plan.ts";
 
 /** The record of a container that has never ended. */
@@ -39,6 +40,12 @@ export class ContainerEnds {
 
   async recordStop(name: string, id: string): Promise<void> {
     await this.#write(name, { ...(await this.#read(name)), id, cause: "stopped" });
+  }
+
+  /** A user's start gives the container all its retries again, as in Docker. */
+  async forgetExits(name: string, id: string): Promise<void> {
+    const end = { ...noEnd, id };
+    if (!sameJson(end, await this.#read(name))) await this.#write(name, end);
   }
 
   async wasStopped(name: string, id: string): Promise<boolean> {

@@ -26,9 +26,14 @@ export function createLifecycleHooks(host: ExtensionHost) {
   }
 
   const hooks: AgentExtension = {
-    adjustObserved: (pod, observed) => findLifecycle(pod)?.then((own) => own.markInterruptedJob(pod, observed)),
+    hasLastingContainers: (pod) => pod.metadata.annotations?.[lifecycleAnnotation.key] !== undefined,
+    adjustObserved: (pod, observed) =>
+      findLifecycle(pod)?.then(async (own) => own.orders.markStopped(pod, await own.markInterruptedJob(pod, observed))),
     listHealthChecks: (pod, observed) => findLifecycle(pod)?.then((own) => own.listHealthChecks(pod, observed)),
-    judge: (pod, observed, probes) => findLifecycle(pod)?.then((own) => own.decideVerdicts(pod, observed, probes)),
+    judge: (pod, observed, probes) =>
+      findLifecycle(pod)?.then(async (own) =>
+        own.orders.applyOrder(pod, observed, await own.decideVerdicts(pod, observed, probes)),
+      ),
     beforeStop: (pod, { name, id }) =>
       isTerminating(pod) ? undefined : findLifecycle(pod)?.then((own) => own.recordStop(pod, name, id)),
     podSeen: (pod, status) => status && siblings?.podSeen(pod, status),

@@ -10,6 +10,7 @@ import type { Pod } from "../../../../api/kinds/pod.ts";
 import type { PodCondition } from "../../../../api/kinds/pod-status.ts";
 import { findContainerLifecycle, healthyCondition, lifecycleAnnotation } from "../../contract/lifecycle.ts";
 import type { BoardSiblings } from "./board-siblings.ts";
+import { ContainerOrders } from "../container-orders.ts";
 import { ContainerEnds } from "./container-ends.ts";
 import { combineHealthCheck } from "./health-check.ts";
 import { planLifecycle } from "./plan.ts";
@@ -26,6 +27,7 @@ export class PodLifecycle {
   readonly #context: AgentContext;
   readonly #ends: ContainerEnds;
   readonly #siblings: BoardSiblings;
+  readonly orders: ContainerOrders;
   /** The checks by image id, so that the engine is asked only once for each image. */
   readonly #imageChecks = new Map<string, ImageHealthCheck | undefined>();
   /** By container name: the result of `findSecretCheck` for the container with that id. */
@@ -37,6 +39,7 @@ export class PodLifecycle {
     this.#context = context;
     this.#siblings = siblings;
     this.#ends = new ContainerEnds(uid, context);
+    this.orders = new ContainerOrders(uid, context);
   }
 
   get condition(): PodCondition | undefined {
@@ -83,6 +86,9 @@ export class PodLifecycle {
     const lifecycle = lifecycleAnnotation.read(pod).value;
     if (lifecycle === undefined)
       return new Map(pod.spec.containers.map(({ name }) => [name, { type: "wait", problem: unreadable }]));
+    for (const { name, id } of this.orders.listDue(observed))
+      if (needsEndRecord(pod, name) && findLatestContainer(observed, "app", name)?.id === id)
+        await this.#ends.forgetExits(name, id);
     for (const { name } of pod.spec.containers)
       if (needsEndRecord(pod, name)) await this.#ends.recordExit(name, observed);
     const view = { pod, lifecycle, observed, probes, ends: this.#ends.byName };

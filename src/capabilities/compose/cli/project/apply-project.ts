@@ -1,6 +1,7 @@
 /** `bramble compose up`: `bramble apply` for one project, or for some of its services. */
 
 import { z } from "zod";
+import { hasStopOrder } from "../../../../api/rules/container-order.ts";
 import type { CliActions } from "../../../../cli/cli-actions.ts";
 import { applyBatch } from "../../../../cli/objects/apply-command.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
@@ -22,6 +23,10 @@ interface UpFlags extends ProjectChoice, WaitFlags {
 
 const templateSchema = z.object({ template: z.unknown() });
 
+function hasContainers(workload: DataWorkload): boolean {
+  return isActive(workload) || hasStopOrder(workload.object);
+}
+
 export async function applyProject(session: ObjectSession, given: UpFlags, actions: CliActions & ComposeActions) {
   const paths = findProjectPaths(given);
   if (paths === undefined) throw new UsageError("there is no compose.yaml in this folder: name the file with -f");
@@ -39,7 +44,7 @@ export async function applyProject(session: ObjectSession, given: UpFlags, actio
     [],
   );
   const workloads = parseWorkloads(batch.objects);
-  const before = given.forceRecreate ? (await fetchWorkloads(session, workloads)).filter(isActive) : [];
+  const before = given.forceRecreate ? (await fetchWorkloads(session, workloads)).filter(hasContainers) : [];
   await applyBatch(session, { ...batch, beforeObject: await actions.offerLogins(session, dryRun) }, flags);
   if (dryRun) return;
   if (before.length > 0) {

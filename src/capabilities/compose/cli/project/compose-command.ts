@@ -40,7 +40,7 @@ function addUpCommand(compose: Command, act: Act): void {
     .option("--build", "build images; this is the default")
     .option("--no-build", "build no images, and use the loaded ones")
     .option("--no-deps", "leave out the services that the named ones depend on")
-    .option("--force-recreate", "also restart the services that have not changed")
+    .option("--force-recreate", "also give new containers to the services that have not changed")
     .option("--force-conflicts", "take over fields that other managers have set", false)
     .option("--board <board>", "the board that has the file's absolute paths and devices", nameParser("--board"))
     .addOption(dryRunOption())

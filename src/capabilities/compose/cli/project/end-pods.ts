@@ -77,3 +77,45 @@ export async function waitUntilEnded(
   }
   await ending.finish();
 }
+
+/**
+ * Waits until the workloads' containers have stopped within their pods, except on boards that are away. With `before`, only
+ * the runs of those pods count. Throws `UsageError` if that takes much longer than their grace periods.
+ */
+export async function waitUntilStopped(
+  session: ObjectSession,
+  workloads: readonly DataWorkload[],
+  { timeout }: EndFlags,
+  before?: readonly Pod[],
+): Promise<void> {
+  const pods = before ?? (await listPods(session, workloads));
+  const away = await findUnheardBoards(session, pods);
+  if (away.length > 0) session.io.err(`Warning: ${describeUnheardBoards(away)}\n`);
+  const awaited = before && new Set(before.flatMap(listRuns));
+  const isLeft = (pod: Pod) =>
+    isPodActive(pod) &&
+    !away.includes(pod.spec.nodeName ?? "") &&
+    listRuns(pod).some((run) => awaited?.has(run) ?? true);
+  let left = pods.filter(isLeft);
+  if (left.length === 0) return;
+  const graceSeconds = timeout ?? Math.max(...left.map(({ spec }) => spec.terminationGracePeriodSeconds ?? 0));
+  const timeoutError = () =>
+    new UsageError(
+      `${left[0]?.metadata.name} has not stopped on ${left[0]?.spec.nodeName} yet, and the order stands: see \`bramble boards list\` for a board that is offline, or has an earlier release`,
+    );
+  await poll(
+    session.io,
+    { everyMs: askEveryMs, timeoutMs: (graceSeconds + marginSeconds) * 1_000, timeoutError },
+    async () => {
+      left = (await listPods(session, workloads)).filter(isLeft);
+      return left.length === 0;
+    },
+  );
+}
+
+/** Identifies the present run of each running container. */
+function listRuns({ metadata, status }: Pod): readonly string[] {
+  return (status.containerStatuses ?? []).flatMap(({ name, state, restartCount }) =>
+    state.running === undefined ? [] : `${metadata.uid} ${name} ${restartCount}`,
+  );
+}

@@ -2,7 +2,9 @@
 
 import { z } from "zod";
 import { type Pod, podStatusText } from "../../../../api/kinds/pod.ts";
+import { containersKeptCondition, stoppedByOrder } from "../../../../api/kinds/pod-disruption.ts";
 import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { findCondition } from "../../../../api/meta/condition.ts";
 import { formatAge } from "../../../../api/printing.ts";
 import { parsePlainList } from "../../../../api/requests/plain-objects.ts";
 import { findPinOfPod, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
@@ -91,6 +93,10 @@ export async function printContainers(
   if (!flags.quiet && !flags.services) await notePlainValues(session, project);
   const workloads = isDown ? [] : chooseWorkloads(project, flags.names);
   const pods = await listPods(session, workloads);
+  for (const { metadata, status } of flags.quiet || flags.services ? [] : pods) {
+    const loss = findCondition(status.conditions, containersKeptCondition);
+    if (loss !== undefined) io.err(`Warning: ${metadata.name}: ${loss.message}\n`);
+  }
   const services = await ignoreForbidden(
     listKind(session, "Service", project.namespace, `${projectLabel}=${project.key}`),
   );
@@ -181,6 +187,7 @@ function describeState(pod: Pod, container: string, nowMs: number) {
   if (isTerminating(pod)) return { State: "removing", Status: "Stopping" };
   if (state?.terminated !== undefined) return { State: "exited", Status: `Exited (${state.terminated.exitCode})` };
   if (isPodFinished(pod)) return { State: "exited", Status: podStatusText(pod) };
+  if (state?.waiting?.reason === stoppedByOrder) return { State: "exited", Status: "Stopped" };
   if (state?.running !== undefined)
     return {
       State: "running",

@@ -2,6 +2,7 @@
 
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
+import { hasStopOrder } from "../../../../api/rules/container-order.ts";
 import type { BoardChoice } from "../../../../cli/board-choice.ts";
 import { BoardColumn } from "../../../../cli/objects/board-column.ts";
 import { findLogBoards } from "../../../../cli/objects/log-filter-options.ts";
@@ -59,7 +60,7 @@ export async function printServiceLogs(
     return { sources, isOver };
   };
   const pods = await listPods(session, workloads);
-  let unused: LogListing | undefined = toListing(pods, !workloads.some(isActive) && pods.every(isPodFinished));
+  let unused: LogListing | undefined = toListing(pods, !workloads.some(isActive) && pods.every(hasEnded));
   if (
     options.onBoards !== undefined &&
     pods.length > 0 &&
@@ -104,7 +105,7 @@ async function listAgain(session: ObjectSession, project: LiveProject, workloads
     workloads.some((each) => each.service === service),
   );
   const pods = await listPods(session, chosen);
-  return [pods, !chosen.some(isActive) && pods.every(isPodFinished)] as const;
+  return [pods, !chosen.some(isActive) && pods.every(hasEnded)] as const;
 }
 
 /** Prints the last logs of workloads without pods, which the boards still have. Returns false if one cannot be read. */
@@ -130,4 +131,9 @@ async function printStored(
     }
   }
   return isWhole;
+}
+
+function hasEnded(pod: Pod): boolean {
+  const isRunning = pod.status.containerStatuses?.some(({ state }) => state.running !== undefined);
+  return isPodFinished(pod) || (hasStopOrder(pod) && !isRunning);
 }

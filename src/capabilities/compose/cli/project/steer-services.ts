@@ -1,13 +1,16 @@
 /** `bramble compose stop`, `start` and `restart`. */
 
 import { type Pod, podStatusText } from "../../../../api/kinds/pod.ts";
-import { isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { stoppedByOrder } from "../../../../api/kinds/pod-disruption.ts";
+import { isPodActive, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { findUnheardBoards } from "../../../../api/requests/ending-pods.ts";
 import {
   findReasonToRest,
+  orderContainers,
   restartWorkload,
-  setStopped,
   startWorkload,
 } from "../../../../api/requests/steer-workload.ts";
+import { containerOrderAnnotation, hasStopOrder } from "../../../../api/rules/container-order.ts";
 import { readWorkloadState } from "../../../../api/rules/workload-state.ts";
 import { askEveryMs } from "../../../../api/typed-requests.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
@@ -19,11 +22,12 @@ import { readRolloutStatus } from "../../../rollouts/contract/history/read-histo
 import { type LeftBehind, summarizeLeftBehind } from "../../../rollouts/contract/left-behind.ts";
 import { annotationItems } from "../../contract/annotations.ts";
 import { fetchLiveObjects } from "../../contract/apply/live-objects.ts";
-import { deleteFailedRuns } from "../../contract/apply/run-again.ts";
+import { repeatFailedRuns } from "../../contract/apply/run-again.ts";
 import { restartsWithAnnotation } from "../../contract/lifecycle.ts";
+import { stopWorkload, takesContainerOrders } from "../../contract/stop-service.ts";
 import { type DataWorkload, isActive, parseWorkloads, readMainService } from "../../contract/workload-data.ts";
 import type { ComposeActions } from "../compose-options.ts";
-import { type EndFlags, listPodsToEnd, waitUntilEnded } from "./end-pods.ts";
+import { type EndFlags, listPodsToEnd, waitUntilEnded, waitUntilStopped } from "./end-pods.ts";
 import {
   chooseWorkloads,
   findProject,
@@ -51,14 +55,20 @@ export async function stopServices(
 ): Promise<void> {
   const chosen = chooseWorkloads(await findProject(session, flags, actions), flags.names);
   const active = chosen.filter(isActive);
-  const pods = await listPodsToEnd(session, chosen, flags);
+  const ending = chosen.filter(({ object }) => !takesContainerOrders(object));
+  const pods = await listPodsToEnd(session, ending, flags);
   warnOfSharedPods(session, active, flags.names);
   await actions.warnOfSource(
     session,
     active.map(({ object }) => object),
   );
-  for (const { object } of active) await setStopped(session.request, object, true);
-  await waitUntilEnded(session, chosen, pods, flags);
+  for (const { object } of active) await stopWorkload(session.request, object, flags.timeout);
+  await waitUntilEnded(session, ending, pods, flags);
+  await waitUntilStopped(
+    session,
+    chosen.filter((workload) => !ending.includes(workload)),
+    flags,
+  );
   for (const workload of chosen) printOutcome(session, workload, "stopped");
 }
 
@@ -70,7 +80,7 @@ export async function startServices(
   const project = await findProject(session, flags, actions);
   const chosen = chooseWorkloads(project, flags.names);
   const lasting = chosen.map(({ object }) => object).filter(({ kind }) => kind !== "Job");
-  await deleteFailedRuns(session, project.namespace, lasting, false);
+  await repeatFailedRuns(session, project.namespace, lasting, false);
   for (const workload of chosen) if (!isActive(workload)) await startService(session, workload, flags.names.length > 0);
   await waitUntilReady(session, chosen, flags);
 }
@@ -91,9 +101,16 @@ export async function restartServices(
     for (const other of others)
       if (isActive(other) && annotationItems(other.object.metadata, restartsWithAnnotation).includes(service))
         chosen.add(other);
-  await restartWorkloads(session, [...chosen], flags);
+  const lasting = [...chosen].filter((workload) => isActive(workload) && takesContainerOrders(workload.object));
+  const before = await listPods(session, lasting);
+  const order = { action: "restart", graceSeconds: flags.timeout } as const;
+  for (const { object } of lasting) await orderContainers(session.request, object, order);
+  await restartWorkloads(session, [...chosen.difference(new Set(lasting))], flags);
+  await waitUntilStopped(session, lasting, flags, before);
+  for (const workload of lasting) printOutcome(session, workload, "restarted");
 }
 
+/** Replaces the pods of the workloads that run, and starts the others. */
 export async function restartWorkloads(
   session: ObjectSession,
   workloads: readonly DataWorkload[],
@@ -156,7 +173,7 @@ export async function waitUntilReady(
   const remaining = await poll(io, polling, async (isLate) => {
     const live = await fetchWorkloads(session, workloads);
     for (const workload of live) requireNoFailure(workload, earlierUndos);
-    const starting = await readStartingServices(session, live);
+    const starting = [...(await readStartingServices(session, live)), ...(await readStoppedServices(session, live))];
     for (const line of await listWaitsForPerson(session, live)) {
       if (!said.has(line)) io.err(line);
       said.add(line);
@@ -203,6 +220,19 @@ async function readStartingServices(session: ObjectSession, live: readonly DataW
     return { service: workload.service, ...remaining };
   };
   return Promise.all(starting.map(read));
+}
+
+/** A stopped pod counts as Ready, so its workload does not show that a start has yet to reach it. */
+async function readStoppedServices(session: ObjectSession, live: readonly DataWorkload[]) {
+  const ordered = live.filter(({ object }) => containerOrderAnnotation.read(object).value?.action === "start");
+  const stopped = (await listPods(session, ordered)).filter(
+    (pod) => isPodActive(pod) && (hasStopOrder(pod) || podStatusText(pod) === stoppedByOrder),
+  );
+  const away = await findUnheardBoards(session, stopped);
+  const awaited = stopped.filter(({ spec }) => !away.includes(spec.nodeName ?? ""));
+  return ordered
+    .filter((workload) => awaited.some((pod) => isPodOf(pod, workload)))
+    .map(({ service }) => ({ service, excused: [], restIsDone: false }));
 }
 
 function serviceFailedError(workload: DataWorkload): UsageError {

@@ -3,6 +3,7 @@
 import { ApiError } from "../../../../api/api-error.ts";
 import { applyManager } from "../../../../api/requests/apply-object.ts";
 import { setStopped } from "../../../../api/requests/steer-workload.ts";
+import { hasStopOrder } from "../../../../api/rules/container-order.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { readWorkloadState } from "../../../../api/rules/workload-state.ts";
 import type { RequestSession } from "../../../../api/typed-requests.ts";
@@ -22,7 +23,7 @@ import {
   refuseForbiddenNetworks,
   refuseInsecurePods,
 } from "./refusals.ts";
-import { deleteFailedRuns } from "./run-again.ts";
+import { repeatFailedRuns } from "./run-again.ts";
 
 /** The options of a conversion that depend on the state of the fleet. */
 export type FleetOptions = Pick<ConvertOptions, "builds" | "names">;
@@ -41,7 +42,7 @@ export interface PlanOptions extends Partial<Omit<FitOptions, "live">> {
   readonly namespaceAdvice?: string;
   /** False for kept files that a user of the namespace may have written: see `findBorrowedRights`. */
   readonly isTrusted?: boolean;
-  /** Builds the images, once the project is known to fit. Returns their versions by service. */
+  /** Builds the images, once the project is known to fit. Returns their versions by their full names. */
   readonly build?: () => Promise<ReadonlyMap<string, string>>;
 }
 
@@ -91,7 +92,7 @@ export async function planProject(
   return {
     converted: { ...converted, objects: allowed },
     workloads,
-    prepare: (isPreview) => deleteFailedRuns(session, converted.namespace, objects, isPreview),
+    prepare: (isPreview) => repeatFailedRuns(session, converted.namespace, objects, isPreview),
     findLeftovers: () => findLeftovers(session, converted, fieldManager),
     async finish() {
       await startStoppedWorkloads(session, objects, workloads);
@@ -115,7 +116,7 @@ export async function nameServices(
   return { named, names, live: await readLiveObjects(session, named) };
 }
 
-/** Starts the stopped DaemonSets and Jobs among `objects`. A Deployment gets its replicas from the apply itself. */
+/** Starts the stopped workloads among `objects`. A Deployment without replicas gets them from the apply itself. */
 async function startStoppedWorkloads(
   session: RequestSession,
   objects: readonly PlainObject[],
@@ -124,8 +125,8 @@ async function startStoppedWorkloads(
   for (const workload of workloads) {
     const { kind, metadata } = workload;
     const isApplied = objects.some((each) => each.kind === kind && each.metadata.name === metadata.name);
-    if (isApplied && kind !== "Deployment" && readWorkloadState(workload) === "stopped")
-      await setStopped(session.request, workload, false);
+    const isStopped = kind === "Deployment" ? hasStopOrder(workload) : readWorkloadState(workload) === "stopped";
+    if (isApplied && isStopped) await setStopped(session.request, workload, false);
   }
 }
 
