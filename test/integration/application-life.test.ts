@@ -80,12 +80,13 @@ async function readKeptFile(): Promise<string> {
 
 it("stops, starts and restarts a project, and deletes it with its namespace", async () => {
   await run(`compose -f ${home} up`);
+  const before = await listNames("pods -n shop");
   await run("suspend app/shop");
-  expect(await listNames("pods -n shop")).toEqual([]);
+  expect((await run("get pods -n shop")).match(/ 0\/1 +Stopped /g)).toHaveLength(2);
   expect((await bramble("rollout restart app/shop")).err).toContain("has no pods to restart: start it instead");
   await run("resume app shop");
-  const before = await listNames("pods -n shop");
-  expect(before).toHaveLength(2);
+  expect(await listNames("pods -n shop")).toEqual(before);
+  expect((await run("get pods -n shop")).match(/ 1\/1 +Running /g)).toHaveLength(2);
   await run("rollout restart app/shop");
   await run("rollout status app/shop --watch=false");
   expect((await listNames("pods -n shop")).filter((pod) => !before.includes(pod))).toHaveLength(2);
@@ -123,7 +124,7 @@ it("undoes an edit with its file, and leaves the other service as it is", async 
   expect(await run("rollout undo app/shop")).toContain("web: image web:2 -> web:1\n");
   expect(await readImage("web")).toBe("web:1");
   expect(JSON.stringify(await get("services -n shop"))).not.toContain("9090");
-  expect((await get("deployment db -n shop")).spec.replicas).toBe(0);
+  expect(await run("compose -p shop ps --status exited --services")).toBe("db\n");
   expect(await readKeptFile()).toBe(text);
 
   await run("set image deployment/db db=db:2 -n shop");

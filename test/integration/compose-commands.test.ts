@@ -5,8 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ApiTransport } from "../../src/api/exchange.ts";
-import { podResource } from "../../src/api/kinds/pod.ts";
-import { isPodReady } from "../../src/api/kinds/pod-state.ts";
+import { podResource, podStatusText } from "../../src/api/kinds/pod.ts";
 import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
 import { convertProject } from "../../src/capabilities/compose/contract/convert/convert-project.ts";
 import {
@@ -63,6 +62,7 @@ async function run(line: string): Promise<string> {
 }
 
 const listPods = async () => (await fleet.client.list(podResource)).items;
+const listUids = async () => (await listPods()).map(({ metadata }) => metadata.uid);
 const listNames = async (path: string): Promise<string[]> =>
   (await fleet.test.get(path)).body.items.map(({ metadata }: Loose) => metadata.name);
 
@@ -70,21 +70,31 @@ it("lists, stops, starts and restarts a project, and an apply starts it again", 
   await run(`-f ${home} up -d --wait-timeout 15`);
   expect(await run("ls")).toMatch(new RegExp(`shop +shop +running\\(3\\) +${home}/compose.yaml`));
   expect(await run(`ps -f ${home} web`)).toMatch(/^NAME.*\n(web-\S+ +web +web +Running +b1 +8080->80\/tcp\n){2}$/);
+  const before = await listUids();
   expect(await run("-p shop stop")).toBe("my-db stopped\nprobe stopped\nweb stopped\n");
-  expect(await listPods()).toEqual([]);
+  await fleet.pass(1_000);
   expect([await run("ls -q"), await run("ls -aq"), await run("-p shop ps -q")]).toEqual(["", "shop\n", ""]);
   expect(await run("-p shop ps --status exited --services")).toBe("my-db\nprobe\nweb\n");
   await run("-p shop start --wait-timeout 15");
-  const before = await listPods();
-  expect(before.filter(isPodReady)).toHaveLength(4);
+  expect((await listPods()).map(podStatusText)).toEqual(Array(4).fill("Running"));
   expect(await run("-p shop restart -t 1 My_DB")).toBe("my-db restarted\n");
-  const stayed = (await listPods()).filter((pod) => before.some(({ metadata }) => metadata.uid === pod.metadata.uid));
-  expect(stayed.map(({ spec }) => spec.containers[0]?.name).sort()).toEqual(["probe", "web", "web"]);
+  expect(await listUids()).toEqual(before);
   await run("-p shop stop");
   changeFiles(home, { "compose.yaml": text.replace("scale: 2", "scale: 1") });
   await run(`-f ${home} up --wait-timeout 15`);
-  expect(await listPods()).toHaveLength(3);
+  expect((await listPods()).map(podStatusText)).toEqual(Array(3).fill("Running"));
   expect((await compose("-p shop stop wbe")).err).toContain("has no service wbe: choose among my-db, probe, web");
+});
+
+it("starts a stopped service only after the one that it depends on", async () => {
+  await run(`-f ${home} up --wait-timeout 15`);
+  await run("-p shop stop");
+  await run("-p shop start web");
+  await fleet.pass(2_000);
+  expect(await run("-p shop ps --services")).toBe("");
+  await run("-p shop start My_DB");
+  await fleet.pass(2_000);
+  expect(await run("-p shop ps --services")).toBe("my-db\nweb\n");
 });
 
 it("does not say that a container is up while its board is offline", async () => {
@@ -140,10 +150,14 @@ it("restarts, recreates and removes only the chosen services, and restarts those
   changeFiles(home, { "compose.yaml": `name: shop\nservices:${services}\nvolumes: {db: , mail: }` });
   const wait = "--wait-timeout 15";
   await run(`-f ${home} up ${wait}`);
-  expect(await listEndedBy("-p shop restart db")).toEqual(["db", "web"]);
-  await run(`-p shop start ${wait}`);
-  expect(await listEndedBy("-p shop restart --no-deps db")).toEqual(["db"]);
+  expect(await listEndedBy("-p shop restart db")).toEqual([]);
+  expect(await listEndedBy("-p shop restart --no-deps db")).toEqual([]);
+  await fleet.pass(1_000);
+  const restarts = (await listPods()).map(({ status }) => status.containerStatuses?.[0]?.restartCount ?? 0);
+  expect(restarts, "of db, mail and web").toEqual([2, 0, 1]);
+  await run("-p shop stop mail");
   expect(await listEndedBy(`-f ${home} up ${wait}`)).toEqual([]);
+  await run("-p shop stop mail");
   expect(await listEndedBy(`-f ${home} up ${wait} --force-recreate --no-deps mail`)).toEqual(["mail"]);
   expect(await run("-p shop down mail --dry-run")).toMatch(/claims of shop: mail\n$/);
   expect(await listEndedBy("-p shop down -v mail")).toEqual(["mail"]);
@@ -167,8 +181,7 @@ it("ends a pod with the only copy of some data only with the option that its ref
   await run(`-f ${home} up`);
   await fleet.pass(2_000);
   const before = await listPods();
-  for (const word of ["stop", "restart", "down"])
-    expect((await compose(`-p shop ${word}`)).err).toMatch(/use --force\n/);
+  expect((await compose("-p shop down")).err).toMatch(/use --force\n/);
   expect((await compose(`-f ${home} up --force-recreate`)).err).toMatch(/use --force-conflicts\n/);
   await fleet.pass(2_000);
   expect(await listPods()).toEqual(before);

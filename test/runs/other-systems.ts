@@ -44,6 +44,7 @@ const usual = [
     ownSystem,
     "src/platform/docker/docker-runtime.docker.test.ts",
     "src/capabilities/compose/linux/image-volumes.docker.test.ts",
+    "src/capabilities/compose/linux/lasting-containers.docker.test.ts",
   ),
 ];
 const long = [stable, testing, ...[ownSystem, otherSystem].map((system) => podman(system, "src/**/*.docker.test.ts"))];

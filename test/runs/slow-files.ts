@@ -31,7 +31,7 @@ export const slowFiles: readonly string[] = [
   "scripts/arguments.test.ts",
   "src/agent/{pod-settings,pull-secret}.docker.test.ts",
   "src/apiserver/{authorization/kubectl-auth,describe-every-kind,streams/kubectl-streams}.test.ts",
-  "src/capabilities/compose/linux/{container-keys,image-volumes}.docker.test.ts",
+  "src/capabilities/compose/linux/{container-keys,image-volumes,lasting-containers}.docker.test.ts",
   "test/install/*.root.test.ts",
   "test/integration/{commands-like-kubectl,sops}.test.ts",
 

@@ -31,7 +31,7 @@ export const label = {
   shim: "bramble.io/shim",
   /** On a lasting container: the attempt that created it, and a hash of the settings that a later run cannot change. */
   firstAttempt: "bramble.io/first-attempt",
-  settings: "bramble.io/settings",
+  settings: "bramble.io/settings-hash",
   /** On a lasting container: why its predecessor could not be started again. */
   replacedBecause: "bramble.io/replaced-because",
 } as const;

@@ -1,7 +1,7 @@
 /** Reports a pod's status when it has changed. */
 
 import type { Pod } from "../../api/kinds/pod.ts";
-import { boardRestarted, endedByBoard } from "../../api/kinds/pod-disruption.ts";
+import { boardRestarted, containersKeptCondition, endedByBoard } from "../../api/kinds/pod-disruption.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { type PodCondition, type PodStatus, resizeConditions } from "../../api/kinds/pod-status.ts";
 import { epochMs } from "../../lib/dates.ts";
@@ -128,7 +128,14 @@ function allContainerStatuses({ initContainerStatuses = [], containerStatuses = 
   return [...initContainerStatuses, ...containerStatuses];
 }
 
-const ownTypes = new Set([...resizeConditions, "PodReadyToStartContainers", "Initialized", "ContainersReady", "Ready"]);
+const ownTypes = new Set([
+  ...resizeConditions,
+  containersKeptCondition,
+  "PodReadyToStartContainers",
+  "Initialized",
+  "ContainersReady",
+  "Ready",
+]);
 const ownReasons: ReadonlySet<string | undefined> = new Set([boardRestarted, endedByBoard]);
 
 /** Keeps conditions that others have set (PodScheduled, readiness gates). */

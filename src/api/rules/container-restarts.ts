@@ -1,5 +1,5 @@
 /** Tells a container that keeps crashing from one that has merely restarted. Pure. */
-import { boardRestarted } from "../kinds/pod-disruption.ts";
+import { boardRestarted, stoppedByOrder } from "../kinds/pod-disruption.ts";
 import type { ContainerStatus } from "../kinds/pod-status.ts";
 import { parseTime } from "../meta/time.ts";
 
@@ -20,7 +20,8 @@ export function restartFailure(
   boardRestarts: number,
   nowMs: number,
 ): RestartFailure | undefined {
-  if (lastTermination(container)?.reason === boardRestarted) return undefined;
+  const cause = lastTermination(container)?.reason;
+  if (cause === boardRestarted || cause === stoppedByOrder) return undefined;
   const { waiting, running } = container.state;
   const reason = wasOomKilled(container) ? "OOMKilled" : "CrashLoopBackOff";
   if (waiting?.reason === "CrashLoopBackOff") return { reason };

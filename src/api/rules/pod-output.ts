@@ -3,7 +3,7 @@
  * and reports, whose readers may lack permission to read logs.
  */
 import type { Event } from "../kinds/event.ts";
-import { boardRestarted } from "../kinds/pod-disruption.ts";
+import { boardRestarted, stoppedByOrder } from "../kinds/pod-disruption.ts";
 import type { ContainerStatus } from "../kinds/pod-status.ts";
 
 type ContainerState = ContainerStatus["state"];
@@ -37,6 +37,7 @@ export function describeLastExit({ state, lastState }: ContainerStatus): string 
   const end = state.terminated ?? lastState.terminated;
   if (end === undefined) return undefined;
   if (end.reason === boardRestarted) return "was stopped by a restart of its board";
+  if (end.reason === stoppedByOrder) return "was stopped by a user";
   if (end.reason === "OOMKilled") return `ran out of memory (OOMKilled, exit code ${end.exitCode})`;
   if (end.reason === "StartError") return `could not start: ${end.message ?? "see its events"}`;
   return `${end.exitCode === 0 ? "ended" : "crashed"} with exit code ${end.exitCode}`;

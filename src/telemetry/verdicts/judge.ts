@@ -1,7 +1,9 @@
 /** Decides whether an application works. All verdicts come from this module. Pure. */
+
 import { type SkippedRuns, unknownDateCause } from "../../api/kinds/batch/cron-job.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
+import { hasStopOrder } from "../../api/rules/container-order.ts";
 import type { Verdict } from "../../protocol/telemetry/verdict.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import type { UnknownBoard } from "../topics/fleet-view.ts";
@@ -101,7 +103,7 @@ function findUnknownVerdict(verdict: Verdict, boards: readonly (UnknownBoard | u
 }
 
 export function isKnownToRun(pod: Pod, isOffline: (node: string) => boolean): boolean {
-  return isPodReady(pod) && !isTerminating(pod) && !isOffline(pod.spec.nodeName ?? "");
+  return isPodReady(pod) && !isTerminating(pod) && !hasStopOrder(pod) && !isOffline(pod.spec.nodeName ?? "");
 }
 
 function offlineBoardOf(pod: Pod, isOffline: (node: string) => boolean, nowMs: number): readonly string[] {

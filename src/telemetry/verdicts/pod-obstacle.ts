@@ -4,6 +4,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
+import { hasStopOrder } from "../../api/rules/container-order.ts";
 import { findMissingPath } from "../../api/rules/missing-path.ts";
 import { isOnOfflineBoard } from "../../api/rules/unheard-boards.ts";
 import { toOneLine } from "../../lib/one-line.ts";
@@ -60,7 +61,7 @@ export function podObstacle(
   if (data === "missing" || (data === "undecided" && !isPodReady(pod)))
     return { kind: "data", words: "its data is missing" };
   if (nodeName !== undefined && isOffline(nodeName)) return { kind: "offline", words: `${nodeName} is offline` };
-  if (isTerminating(pod)) return undefined;
+  if (isTerminating(pod) || hasStopOrder(pod)) return undefined;
   const failure = containerFailure(pod, nowMs);
   if (failure !== undefined) {
     const words = ownValue(failureWords, failure.reason) ?? "its container cannot be created";

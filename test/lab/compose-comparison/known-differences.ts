@@ -60,12 +60,6 @@ export const knownDifferences: readonly KnownDifference[] = [
     keys: ["oom_kill_disable"],
     warning: "oom_kill_disable has no effect",
   },
-  { row: "Files outside mounts and `VOLUME`s", difference: /^(file|text) \/tmp\/left: .* → none$/ },
-  {
-    row: "Files outside mounts and `VOLUME`s",
-    difference: /^(file|text) \/data\/left: .* → none$/,
-    place: /^(starts|networks|ports)/,
-  },
   { row: "A new, empty volume or folder", difference: /^file \/data[\w-]*: 0:0 drwxr-xr-x → 0:0 drwxrwxrwx$/ },
   {
     row: "A new, empty volume or folder",

@@ -60,6 +60,17 @@ const project = `services:
     deploy: {mode: global, placement: {constraints: [node.hostname != b1]}}
 `;
 
+/** A file outside the mounts stays over a restart and a stop, for a replicated and a global service. */
+async function expectFilesToLast(user: Awaited<ReturnType<typeof addLabUser>>): Promise<void> {
+  const pods = (await user.kubectl("get pods -o name")).split("\n").filter((name) => /^pod\/(web|kiosk)-/.test(name));
+  expect(pods).toHaveLength(3);
+  for (const pod of pods) await user.kubectl(`exec ${pod} -- mkdir /notes`);
+  await user.bramble("compose restart web kiosk");
+  await user.bramble("compose stop");
+  await user.bramble("compose start --wait");
+  for (const pod of pods) await user.kubectl(`exec ${pod} -- ls /notes`);
+}
+
 export async function composeStory(lab: Lab): Promise<void> {
   const user = await addLabUser(lab, "compose");
   changeFiles(user.folder, { "compose.yaml": project, ".env": "TOWN=Ulm\n", "hours.txt": "open until six\n" });
@@ -82,6 +93,7 @@ export async function composeStory(lab: Lab): Promise<void> {
     const logs = await user.bramble("compose logs label");
     for (const board of ["b2", "b3"]) expect(logs).toContain(`${board} asks${` ${board}`.repeat(6)}`);
   });
+  await expectFilesToLast(user);
   await user.bramble("compose down");
   expect(await user.kubectl("get pods -o name")).toBe("");
   await user.leave();

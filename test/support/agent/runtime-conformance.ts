@@ -120,6 +120,20 @@ export function runtimeConformance(name: string, open: () => Runtime): void {
       await expect(begin(joins)).rejects.toThrow();
     });
 
+    it("starts an ended container again, after the one that it has joined was started again", async () => {
+      const sandbox = await begin();
+      const id = await begin({ network: { sandbox }, ipc: { sandbox } });
+      const first = await runtime.inspect(id);
+      for (const each of [id, sandbox]) await runtime.stop(each, 0);
+      await expect(runtime.start(id)).rejects.toThrow();
+      expect((await runtime.inspect(id))?.startedAtMs).toBe(first?.startedAtMs);
+      await runtime.setLogAside(id);
+      for (const each of [sandbox, id]) await runtime.start(each);
+      expect(await runtime.inspect(id)).toMatchObject({ state: "running" });
+      expect((await runtime.inspect(id))?.startedAtMs).toBeGreaterThan(Number(first?.startedAtMs));
+      expect(await runtime.exec(id, ["true"], 5_000)).toMatchObject({ exitCode: 0 });
+    });
+
     it("removes a container that others have joined, and keeps those", async () => {
       const sandbox = await begin();
       const member = await begin({ network: { sandbox }, ipc: { sandbox } });

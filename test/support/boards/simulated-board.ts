@@ -5,7 +5,9 @@ import { FleetHolder } from "../../../src/agent/link/fleet-holder.ts";
 import { FleetSession } from "../../../src/agent/link/fleet-session.ts";
 import { SliceHolder } from "../../../src/agent/link/slice-holder.ts";
 import { persistentVolumeSchema } from "../../../src/api/kinds/persistent-volume.ts";
+import { stoppedByOrder } from "../../../src/api/kinds/pod-disruption.ts";
 import { formatTime } from "../../../src/api/meta/time.ts";
+import { containerOrderAnnotation } from "../../../src/api/rules/container-order.ts";
 import { boardsToReclaim } from "../../../src/api/rules/volumes/reclaiming.ts";
 import type { Environment } from "../../../src/client/controller.ts";
 import type { Clock } from "../../../src/lib/clock.ts";
@@ -18,6 +20,14 @@ function isOnOtherBoard(pod: SliceObject, board: string): boolean {
   return (pod["spec"] as { nodeName?: string }).nodeName !== board;
 }
 
+function readOrder({ metadata }: SliceObject): string | undefined {
+  return Object(metadata["annotations"])[containerOrderAnnotation.key];
+}
+
+function hasStopOrder(pod: SliceObject): boolean {
+  return JSON.parse(readOrder(pod) ?? "{}").action === "stop";
+}
+
 export class SimulatedBoard {
   readonly cable: BoardCable;
   readonly store = new TestSliceStore();
@@ -27,6 +37,8 @@ export class SimulatedBoard {
   readonly #session: AgentSession;
   readonly #holder: SliceHolder;
   readonly #running = new Map<string, SliceObject>();
+  /** By uid: how often an order has started the pod's containers again. */
+  readonly #restarts = new Map<string, number>();
   /** Uids of pods in the order of their start. */
   readonly started: string[] = [];
   /** While false, pods run but do not become ready. */
@@ -107,9 +119,11 @@ export class SimulatedBoard {
     }
     for (const uid of this.#running.keys()) if (!wanted.has(uid)) this.#running.delete(uid);
     for (const [uid, pod] of wanted) {
-      if (this.#running.has(uid)) continue;
+      const known = this.#running.get(uid);
+      if (known !== undefined && readOrder(known) === readOrder(pod)) continue;
       this.#running.set(uid, pod);
-      this.started.push(uid);
+      if (known === undefined) this.started.push(uid);
+      else if (!hasStopOrder(pod)) this.#restarts.set(uid, (this.#restarts.get(uid) ?? 0) + 1);
       this.#reportStatus(pod, uid);
     }
   }
@@ -134,6 +148,15 @@ export class SimulatedBoard {
     this.#session.report({ type: "podStatus", namespace, name, uid: String(uid), status });
   }
 
+  #followOrder(pod: SliceObject, uid: string) {
+    if (readOrder(pod) === undefined) return {};
+    const ready = !hasStopOrder(pod);
+    const state = ready ? { running: {} } : { terminated: { exitCode: 143, reason: stoppedByOrder } };
+    const common = { state, ready, restartCount: this.#restarts.get(uid) ?? 0, image: "", imageID: "" };
+    const { containers } = pod["spec"] as { containers: { name: string }[] };
+    return { containerStatuses: containers.map(({ name }) => ({ name, ...common })) };
+  }
+
   #reportStatus(object: SliceObject, uid: string): void {
     const exitCode = this.endsAtOnce(object);
     if (exitCode !== undefined) {
@@ -146,7 +169,14 @@ export class SimulatedBoard {
     const lastTransitionTime = formatTime(this.#clock.now());
     const conditions = ["ContainersReady", "Ready"].map((type) => ({ type, status, lastTransitionTime }));
     const podIP = `10.42.${this.cable.node.slice(1)}.${this.started.indexOf(uid) + 2}`;
-    const pod = { phase: "Running" as const, startTime: lastTransitionTime, podIP, conditions, ...own };
+    const pod = {
+      phase: "Running" as const,
+      startTime: lastTransitionTime,
+      podIP,
+      conditions,
+      ...this.#followOrder(object, uid),
+      ...own,
+    };
     this.#session.report({ type: "podStatus", namespace, name, uid, status: pod });
   }
 }

@@ -10,6 +10,7 @@ import { readTiesOfNamespace } from "../../backups/contract/restore/restore-grou
 import { backUpApplication, listDataClaims, listDataFolders, locateDataFolders } from "../contract/backup.ts";
 import {
   listRestartWarnings,
+  listStopWarnings,
   requireWorkloads,
   restartApplication,
   startApplication,
@@ -29,7 +30,7 @@ export async function restartApplications(named: NamedApplications): Promise<voi
 
 export async function setApplicationsStopped(named: NamedApplications, isStopped: boolean): Promise<void> {
   for await (const application of readNamed(named)) {
-    if (isStopped) await confirmLosses(named, listRestartWarnings(application));
+    if (isStopped) await confirmLosses(named, listStopWarnings(application));
     await (isStopped ? stopApplication : startApplication)(named.session, application);
     named.session.io.out(`application/${application.name} ${isStopped ? "stopped" : "started"}\n`);
   }

@@ -7,7 +7,7 @@ import { isWorkloadActive, readWorkloadState } from "../../../api/rules/workload
 import type { RequestSession } from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { repeatFailedRuns } from "../../compose/contract/apply/run-again.ts";
-import { stopWorkload } from "../../compose/contract/stop-service.ts";
+import { stopWorkload, takesContainerOrders } from "../../compose/contract/stop-service.ts";
 import { describeUnkeptData } from "../../compose/contract/unkept-data.ts";
 import { listPodsOf } from "./application-pods.ts";
 import { refuseOwned } from "./owner.ts";
@@ -17,12 +17,20 @@ function isApplicationStopped({ workloads }: Application): boolean {
   return !workloads.some(isWorkloadActive) && workloads.some((each) => readWorkloadState(each) === "stopped");
 }
 
-/** Lists the warnings for data that ends with the pods of these workloads. Show them before a restart or a stop. */
+/** Lists the warnings for data that ends with the pods of these workloads. Show them before a restart. */
 export function listRestartWarnings(application: ReadApplication, workloads = application.workloads): string[] {
   return workloads.flatMap((workload) => {
     const warning = describeUnkeptData(listPodsOf(application, [workload]));
     return warning === undefined ? [] : `${workload.metadata.name}: ${warning}`;
   });
+}
+
+/** A Compose service keeps its pods over a stop, and so all its data. */
+export function listStopWarnings(application: ReadApplication): string[] {
+  return listRestartWarnings(
+    application,
+    application.workloads.filter((each) => !takesContainerOrders(each)),
+  );
 }
 
 /** Replaces the pods of the workloads that run. Stopped ones stay stopped. */

@@ -4,7 +4,13 @@ import { setStopped } from "../../../api/requests/steer-workload.ts";
 import type { Task } from "../../../dashboard/parts/actions.tsx";
 import { stopWorkload } from "../../compose/contract/stop-service.ts";
 import { backUpApplication } from "../contract/backup.ts";
-import { listRestartWarnings, restartApplication, startApplication, stopApplication } from "../contract/steer.ts";
+import {
+  listRestartWarnings,
+  listStopWarnings,
+  restartApplication,
+  startApplication,
+  stopApplication,
+} from "../contract/steer.ts";
 import { planUndo } from "../contract/undo.ts";
 import { DialogList } from "./dialog-list.tsx";
 import type { Subject } from "./subject.ts";
@@ -22,9 +28,9 @@ export function planRestart({ session, application }: Subject): Task {
 export function planStop(subject: Subject): Task {
   const { session, application, isOwned } = subject;
   const { name } = application;
-  const text = "Its pods end. Its settings and claims stay, and Start brings it back as it was.";
+  const text = "Its containers stop. Its settings and claims stay, and Start brings it back as it was.";
   return {
-    confirm: { title: `Stop ${name}?`, text, warnings: listRestartWarnings(application) },
+    confirm: { title: `Stop ${name}?`, text, warnings: listStopWarnings(application) },
     run: () => (isOwned ? setOwnedStopped(subject, true) : stopApplication(session, application)),
     done: `${name} is stopping.`,
   };
