@@ -82,11 +82,11 @@ it("stops, starts and restarts a project, and deletes it with its namespace", as
   await run(`compose -f ${home} up`);
   const before = await listNames("pods -n shop");
   await run("suspend app/shop");
-  expect((await run("get pods -n shop")).match(/ 0\/1 +Stopped /g)).toHaveLength(2);
+  expect((await run("compose -p shop ps -a")).match(/ Exited /g)).toHaveLength(2);
   expect((await bramble("rollout restart app/shop")).err).toContain("has no pods to restart: start it instead");
   await run("resume app shop");
   expect(await listNames("pods -n shop")).toEqual(before);
-  expect((await run("get pods -n shop")).match(/ 1\/1 +Running /g)).toHaveLength(2);
+  expect((await run("compose -p shop ps")).match(/ Up /g)).toHaveLength(2);
   await run("rollout restart app/shop");
   await run("rollout status app/shop --watch=false");
   expect((await listNames("pods -n shop")).filter((pod) => !before.includes(pod))).toHaveLength(2);

@@ -89,6 +89,7 @@ it("lists, stops, starts and restarts a project, and an apply starts it again", 
 it("starts a stopped service only after the one that it depends on", async () => {
   await run(`-f ${home} up --wait-timeout 15`);
   await run("-p shop stop");
+  await fleet.pass(1_000);
   await run("-p shop start web");
   await fleet.pass(2_000);
   expect(await run("-p shop ps --services")).toBe("");
@@ -151,6 +152,7 @@ it("restarts, recreates and removes only the chosen services, and restarts those
   const wait = "--wait-timeout 15";
   await run(`-f ${home} up ${wait}`);
   expect(await listEndedBy("-p shop restart db")).toEqual([]);
+  await fleet.pass(1_000);
   expect(await listEndedBy("-p shop restart --no-deps db")).toEqual([]);
   await fleet.pass(1_000);
   const restarts = (await listPods()).map(({ status }) => status.containerStatuses?.[0]?.restartCount ?? 0);

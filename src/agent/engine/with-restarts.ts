@@ -139,9 +139,10 @@ function splitIntoRuns(container: RuntimeContainer, restart: Restart | undefined
     createdAtMs,
     ...(logFile !== undefined && { logFile: `${logFile}${asideSuffix}` }),
   };
-  // The record is written before the start, which may have failed or been interrupted.
+  // The record is written before the start, which may have failed or been interrupted. A sandbox shows no earlier run, so
+  // its runs get new ids even if it is bare, and always has the same start time.
   const hasBegun = state === "running" || startedAtMs !== earlier.startedAtMs;
-  if (!hasBegun) return [earlier];
+  if (!hasBegun && restart.showsEarlier) return [earlier];
   // An engine shows the end of the earlier run during this one. A later end is the sign of a restart by hand.
   const hasEarlierEnd = state === "running" && (finishedAtMs ?? 0) <= (earlier.finishedAtMs ?? 0);
   const { id, labels, showsEarlier } = restart;

@@ -29,13 +29,13 @@ export function isDisrupted({ status }: Pick<Pod, "status">): boolean {
   return isConditionTrue(status.conditions, disruptionTarget);
 }
 
-/** A pod's condition: how many of its container restarts were caused by restarts of the board. */
+/** A pod's condition: how many of its container restarts were caused by restarts of the board, or ordered by a user. */
 const boardRestarts = "bramble.io/BoardRestarts";
 
 /** Builds the condition that counts container restarts caused by board restarts. Returns undefined for 0. */
 export function boardRestartsCondition(count: number): PodCondition | undefined {
   if (count === 0) return undefined;
-  const message = `${count} container restarts were caused by restarts of the board`;
+  const message = `${count} container restarts were caused by restarts of the board, or ordered by a user`;
   return { type: boardRestarts, status: "True", reason: boardRestarted, message };
 }
 

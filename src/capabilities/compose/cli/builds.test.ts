@@ -27,6 +27,10 @@ let fleet: TestApi;
 let builds: number;
 let loads: string[];
 
+async function buildImage(): Promise<void> {
+  builds += 1;
+}
+
 async function loadBuiltImage(_session: unknown, _files: unknown, image: string): Promise<void> {
   loads.push(image);
   const digest = `sha256:${`${builds}`.padStart(64, "0")}`;
@@ -41,7 +45,7 @@ async function loadBuiltImage(_session: unknown, _files: unknown, image: string)
 /** Runs `compose up`, and lists the services that it changes. */
 async function listChangedBy(options: string): Promise<readonly string[]> {
   const connect = async () => connectionTo(fleet.api.asTransport(administrator));
-  const actions = { connect, loadBuiltImage, buildImage: async () => void (builds += 1) };
+  const actions = { connect, loadBuiltImage, buildImage };
   const { code, out, err } = await brambleCommand(`compose -f ${home} up ${options}`, { actions });
   expect(code, err).toBe(0);
   return Array.from(out.matchAll(/^deployment.apps\/(\S+) configured$/gm), ([, name = ""]) => name).sort();

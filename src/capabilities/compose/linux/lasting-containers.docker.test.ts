@@ -30,10 +30,13 @@ afterEach(async () => {
 
 const readStatus = () => (board.voter.status("main") as PodStatus | undefined)?.containerStatuses?.[0];
 
+const openRuns = () => withRestarts(engine, RestartRecords.follow(board.dataDir));
+const observe = async (runtime = openRuns()) => observePod("uid-main", await runtime.list(label.uid));
+
 /** Returns the logs of the latest run and of the one before. */
 async function readLogs(): Promise<readonly string[]> {
-  const runtime = withRestarts(engine, RestartRecords.follow(board.dataDir));
-  const { containers } = observePod("uid-main", await runtime.list(label.uid));
+  const runtime = openRuns();
+  const { containers } = await observe(runtime);
   const options = { follow: false, tailLines: undefined, sinceMs: undefined, timestamps: false };
   const read = async (id: string) =>
     Buffer.concat(await Array.fromAsync(runtime.logs(id, options, new AbortController().signal))).toString();
@@ -65,12 +68,19 @@ configs: {key: {content: "key"}}`;
   await expect.poll(readLogs, soon).toEqual(["x x x key\n", "x x key\n"]);
   await expect.poll(readStatus, soon).toMatchObject({ restartCount: 1, lastState: { terminated: { exitCode: 137 } } });
 
-  await board.shutDownPods();
-  await board.stopAgent();
-  await boardMounts.unmountBelow(board.dataDir);
-  board.facts = { ...board.facts, bootId: "another" };
-  await board.startAgent();
-  board.voter.connect();
-  await expect.poll(readLogs, soon).toEqual(["x x x x key\n", "x x x key\n"]);
-  await expect.poll(readStatus, soon).toMatchObject({ restartCount: 2, ready: true, containerID: `docker://${id}` });
+  const sandboxRuns = new Set<string | undefined>();
+  for (const restartCount of [2, 3]) {
+    await board.shutDownPods();
+    await board.stopAgent();
+    await boardMounts.unmountBelow(board.dataDir);
+    board.facts = { ...board.facts, bootId: `boot ${restartCount}` };
+    await board.startAgent();
+    board.voter.connect();
+    const notes = "x ".repeat(restartCount);
+    await expect.poll(readLogs, soon).toEqual([`${notes}x x key\n`, `${notes}x key\n`]);
+    await expect.poll(readStatus, soon).toMatchObject({ restartCount, ready: true, containerID: `docker://${id}` });
+    sandboxRuns.add((await observe()).sandboxes[0]?.id);
+  }
+  // The back-off, init containers and `depends_on` go by the sandbox's run.
+  expect(sandboxRuns.size).toBe(2);
 });
