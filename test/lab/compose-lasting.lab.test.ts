@@ -37,7 +37,7 @@ it("last until the service is recreated", { timeout: 600_000, tags: ["long"] }, 
     return Promise.all(pods.map((pod) => user.kubectl(`logs ${pod}${options}`).then((log) => log.trim(), String)));
   };
   const expectStarts = (count: number) =>
-    expect.poll(readNotes, soon).toEqual(Array(5).fill(`notes ${"x".repeat(count)}`));
+    expect.poll(() => readNotes(), soon).toEqual(Array(5).fill(`notes ${"x".repeat(count)}`));
   changeFiles(user.folder, { "compose.yaml": project });
   await user.bramble("compose up --wait");
   await expectStarts(1);

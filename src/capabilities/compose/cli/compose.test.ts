@@ -8,7 +8,9 @@ import { administrator, TestApi } from "../../../../test/support/apiserver/test-
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
 import { changeFiles } from "../../../../test/support/git-server.ts";
 import type { ApiTransport } from "../../../api/exchange.ts";
+import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
+import { containerOrderAnnotation } from "../../../api/rules/container-order.ts";
 import { accountTransport } from "../../../apiserver/authorization/account-transport.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 
@@ -291,9 +293,14 @@ it("starts an ended server again, but neither a finished script nor anything in 
     await fleet.send("PUT", `${pods}/${name}/status`, { ...body, status });
   }
   expect((await bramble("diff")).err).toContain("pod/web has failed or ended, and would run again");
-  expect((await fleet.get(pods)).body.items).toHaveLength(2);
+  const listOrders = async () => {
+    const { items } = await new ApiClient(fleet.api.asTransport(administrator)).list(deploymentResource);
+    return items.map((each) => `${each.metadata.name} ${containerOrderAnnotation.read(each).value?.action}`);
+  };
+  expect(await listOrders()).toEqual(["seed undefined", "web undefined"]);
   await bramble("apply");
-  expect((await fleet.get(pods)).body.items).toMatchObject([{ metadata: { name: "seed" } }]);
+  expect(await listOrders()).toEqual(["seed undefined", "web start"]);
+  expect((await fleet.get(pods)).body.items).toHaveLength(2);
 });
 
 it("does not restart a service whose data no claim has, unless it is forced to", async () => {
