@@ -65,7 +65,10 @@ export async function startLastingContainer(
     // A container that has never run has no files. If it was a replacement, its successor reports the same loss.
     const [latest] = start.runs;
     if (ended === undefined && latest !== undefined) return startNew(latest.labels[label.replacedBecause]);
-    if (ended === undefined) return startNew((await pathExists(mark)) ? removed : undefined);
+    if (ended === undefined) {
+      const wasReported = pod.status.containerStatuses?.some((each) => each.name === name && each.state.running);
+      return startNew(wasReported || (await pathExists(mark)) ? removed : undefined);
+    }
     const obstacle = (await runtime.inspect(ended.id)) === undefined ? removed : findObstacle(ended, spec, start);
     if (obstacle !== undefined) return startNew(obstacle);
     // An engine keeps one log aside, so the run before must go now.
@@ -91,8 +94,8 @@ function findObstacle(ended: PodContainer, spec: RuntimeContainerSpec, start: La
     return "the pod's sandbox was removed from the engine, or could not be started again";
   const settings = ended.labels[label.settings];
   // Without the hash, the container's device numbers are unknown, and may belong to other devices by now.
-  const isSame = settings === undefined ? spec.devices === undefined : settings === spec.labels[label.settings];
-  return isSame ? undefined : "its variables, limits, devices or the places of its volumes have changed";
+  if (settings === undefined) return spec.devices && "an earlier release had created the former one with devices";
+  return settings === spec.labels[label.settings] ? undefined : "its variables, limits, devices or the places of its volumes have changed";
 }
 
 /** Leaves out what the agent adds by default, so that a later release replaces no container. */

@@ -107,6 +107,17 @@ it("keeps the container when its sandbox is stopped", async () => {
   expect(await untilRuns(1)).toBe(id);
 });
 
+it("keeps a container that was created without the labels of a lasting one, as by 0.9.0", async () => {
+  service = "restart: always";
+  bench.board.voter.put(podObject("pod", convertToPod(`services: {a: {image: plain, ${service}}}`).spec));
+  const id = await untilRuns(0);
+  putPod();
+  await waitTenMinutes();
+  expect(readStatus()?.restartCount).toBe(0);
+  await cutPower();
+  expect(await untilRuns(1)).toBe(id);
+});
+
 it("replaces the container of a plain pod", async () => {
   bench.board.voter.put(podObject("pod", { containers: [{ name: "a", image: "plain", imagePullPolicy: "Never" }] }));
   const id = await untilRuns(0);
