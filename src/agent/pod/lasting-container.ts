@@ -95,7 +95,9 @@ function findObstacle(ended: PodContainer, spec: RuntimeContainerSpec, start: La
   const settings = ended.labels[label.settings];
   // Without the hash, the container's device numbers are unknown, and may belong to other devices by now.
   if (settings === undefined) return spec.devices && "an earlier release had created the former one with devices";
-  return settings === spec.labels[label.settings] ? undefined : "its variables, limits, devices or the places of its volumes have changed";
+  return settings === spec.labels[label.settings]
+    ? undefined
+    : "its variables, limits, devices or the places of its volumes have changed";
 }
 
 /** Leaves out what the agent adds by default, so that a later release replaces no container. */

@@ -60,6 +60,16 @@ export const knownDifferences: readonly KnownDifference[] = [
     keys: ["oom_kill_disable"],
     warning: "oom_kill_disable has no effect",
   },
+  {
+    row: "A Job's files outside mounts and `VOLUME`s",
+    difference: /^(file|text) \/(tmp|data)\/left: .* → none$/,
+    place: /^(starts\/(never|on-failure) |second-try\/)/,
+  },
+  {
+    row: "A change of a dependency with `restart: true`, or of a link",
+    difference: /^(file|text) \/(tmp|data)\/left: .* → none$/,
+    place: /^(starts|networks)\/app at (second apply|reboot)/,
+  },
   { row: "A new, empty volume or folder", difference: /^file \/data[\w-]*: 0:0 drwxr-xr-x → 0:0 drwxrwxrwx$/ },
   {
     row: "A new, empty volume or folder",

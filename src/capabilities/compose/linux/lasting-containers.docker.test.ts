@@ -1,4 +1,5 @@
 /** The files and logs of a Compose service's container that starts again, with a real engine. */
+import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { nodeObject, podObject, TestBoard } from "../../../../test/support/agent/test-board.ts";
 import { converted, convertToPod } from "../../../../test/support/capabilities/compose/contract/converted.ts";
@@ -38,8 +39,7 @@ async function readLogs(): Promise<readonly string[]> {
   const runtime = openRuns();
   const { containers } = await observe(runtime);
   const options = { follow: false, tailLines: undefined, sinceMs: undefined, timestamps: false };
-  const read = async (id: string) =>
-    Buffer.concat(await Array.fromAsync(runtime.logs(id, options, new AbortController().signal))).toString();
+  const read = (id: string) => text(runtime.logs(id, options, new AbortController().signal));
   return Promise.all(containers.map(({ id }) => read(id)));
 }
 
