@@ -63,7 +63,7 @@ export const knownDifferences: readonly KnownDifference[] = [
   {
     row: "A Job's files outside mounts and `VOLUME`s",
     difference: /^(file|text) \/(tmp|data)\/left: .* → none$/,
-    place: /^(starts\/(never|on-failure) |second-try\/)/,
+    place: /^starts\/(never|on-failure) /,
   },
   {
     row: "A change of a dependency with `restart: true`, or of a link",
