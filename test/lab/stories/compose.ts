@@ -64,11 +64,11 @@ const project = `services:
 async function expectFilesToLast(user: Awaited<ReturnType<typeof addLabUser>>): Promise<void> {
   const pods = (await user.kubectl("get pods -o name")).split("\n").filter((name) => /^pod\/(web|kiosk)-/.test(name));
   expect(pods).toHaveLength(3);
-  for (const pod of pods) await user.kubectl(`exec ${pod} -- mkdir /notes`);
+  for (const pod of pods) await user.kubectl(`exec ${pod} -- sh -c :>/notes`);
   await user.bramble("compose restart web kiosk");
   await user.bramble("compose stop");
   await user.bramble("compose start --wait");
-  for (const pod of pods) await user.kubectl(`exec ${pod} -- ls /notes`);
+  for (const pod of pods) await user.kubectl(`exec ${pod} -- cat /notes`);
 }
 
 export async function composeStory(lab: Lab): Promise<void> {

@@ -84,3 +84,23 @@ configs: {key: {content: "key"}}`;
   // The back-off, init containers and `depends_on` go by the sandbox's run.
   expect(sandboxRuns.size).toBe(2);
 });
+
+it("never starts with the number that its device had before", async () => {
+  const devices = (number: string) => [{ source: `/dev/${number}`, target: "/dev/stick", readOnly: false }];
+  let plugged = "zero";
+  await board.stopAgent();
+  const giveDevice = () => ({ prepareContainer: async () => ({ devices: devices(plugged) }) });
+  board.options = { furtherExtensions: [giveDevice] };
+  await board.startAgent();
+  board.voter.connect();
+  const script = "echo x >> /notes; echo $$(cat /notes; busybox stat -c %T /dev/stick); exec sleep 600";
+  const service = `image: "busybox:test", restart: always, stop_grace_period: 0s, entrypoint: [sh, -c, '${script}']`;
+  const { metadata, spec } = convertToPod(`services: {main: {${service}}}`);
+  board.voter.put(podObject("main", spec, metadata));
+  await expect.poll(readLogs, soon).toEqual(["x 5\n"]);
+  plugged = "null";
+  for (const { id } of await engine.list(`${label.container}=main`)) await engine.stop(id, 0);
+  // Podman has stored the number, so it needs a new container.
+  await expect.poll(readLogs, soon).toEqual([engine.engine === "docker" ? "x x 3\n" : "x 3\n", "x 5\n"]);
+  expect(board.recordedReasons.includes("ContainerReplaced")).toBe(engine.engine !== "docker");
+});
