@@ -6,6 +6,7 @@ import { converted, convertToPod } from "../../../../../test/support/capabilitie
 import { passTime } from "../../../../../test/support/lib/pass-time.ts";
 import type { ExtensionHost } from "../../../../agent/extension.ts";
 import { label } from "../../../../agent/pod/observed-pod.ts";
+import { containerOrderAnnotation } from "../../../../api/rules/container-order.ts";
 import { healthyCondition } from "../../contract/lifecycle.ts";
 
 const healthCheck = {
@@ -334,6 +335,26 @@ describe("depends_on among global services", () => {
     await untilRuns("db");
     await passTime(bench.clock, 60_000, 5_000);
     expect(findRunning("till")).toBeUndefined();
+    isHealthy = true;
+    await untilRuns("till");
+  });
+
+  it("waits again after `compose stop` and `start`", async () => {
+    await startBoth();
+    const order = (action: "stop" | "start") => {
+      for (const app of ["db", "till"]) {
+        const { metadata, spec } = converted(`services: {${afterDb}}`).find("DaemonSet", app);
+        const given = containerOrderAnnotation.entry({ action, serial: "1" });
+        bind(afterDb, app, app, {
+          annotations: { ...spec.template.metadata.annotations, ...metadata.annotations, ...given },
+        });
+      }
+    };
+    order("stop");
+    await bench.advanceUntil("both have stopped", () => !findRunning("db") && !findRunning("till"));
+    isHealthy = false;
+    order("start");
+    await expectWait("waiting until db is healthy");
     isHealthy = true;
     await untilRuns("till");
   });

@@ -33,10 +33,11 @@ export function describeProgress(view: LifecycleView, name: string): Progress {
   };
 }
 
-/** A boot, and a restart of the engine, give a pod another sandbox. A crash does not. */
+/** A boot, and a restart of the engine, give a pod another sandbox. A crash does not. A run that a user has stopped does not count. */
 function hasRunInSandbox({ observed }: LifecycleView, name: string): boolean {
   const latest = findLatestContainer(observed, "app", name);
-  return latest !== undefined && latest.state !== "created" && latest.sandboxId === liveSandbox(observed)?.id;
+  if (latest === undefined || latest.wasStopped === true) return false;
+  return latest.state !== "created" && latest.sandboxId === liveSandbox(observed)?.id;
 }
 
 /**
