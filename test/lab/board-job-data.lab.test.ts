@@ -87,7 +87,7 @@ it("stops a run before its claim is restored", { timeout: 300_000 }, async () =>
 
 it("runs on the volume of a stopped service after a boot without a link", { timeout: 400_000 }, async () => {
   await user.bramble(`compose stop -n ${namespace}`);
-  await user.readyPods(0);
+  expect(await user.bramble(`compose ps -q -n ${namespace}`)).toBe("");
   await user.bramble(
     `create boardjob tidy -n ${namespace} --image ${sampleImageName} --board b2 -v till_data:/data --schedule`,
     ...["* * * * *", "--", "sh", "-c", "echo tidied >/data/tidied"],

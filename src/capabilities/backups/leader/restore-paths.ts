@@ -76,7 +76,7 @@ async function runPathRestore(
     if (above !== undefined)
       throw new BackupError(
         "PathInUse",
-        `the pod ${objectKey(above)} mounts a directory above ${path}: stop its workload, or restore that directory`,
+        `the pod ${objectKey(above)} mounts a directory above ${path}: stop its workload (a Compose service with \`bramble compose down\`), or restore that directory`,
       );
     const isUsed = findPodsMounting((mounted) => isWithin(mounted, path)).length > 0;
     const root = findBackupRoot(spec, { board: to, path }) ?? findBackupRoot(spec, { board, path }) ?? "/";

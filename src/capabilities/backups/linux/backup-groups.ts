@@ -74,7 +74,7 @@ export function restorePaths(
       if (found.type === "mountPoint" && chosen.isUsed)
         throw new BackupError(
           "PathInUse",
-          `${chosen.path} is a mount point, which cannot be replaced while pods use it: stop the workloads that use it, then run this again`,
+          `${chosen.path} is a mount point, which cannot be replaced while pods use it: stop the workloads that use it (Compose services with \`bramble compose down\`), then run this again`,
         );
       const place = stagingDirectory(found);
       // A missing parent may belong on a disk that is not mounted. It is created only in place of a pod that waits for

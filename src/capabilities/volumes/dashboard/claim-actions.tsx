@@ -33,7 +33,7 @@ async function describeDeletion(api: KubeApi, { namespace, name, volume }: Claim
     (pod) => pod.status?.phase === "Running" && claimsOfPod(pod).some((each) => each.name === name),
   );
   if (user !== undefined)
-    throw new UsageError(`The pod ${user.metadata.name} uses this claim. Stop or delete its application first.`);
+    throw new UsageError(`The pod ${user.metadata.name} uses this claim. Delete its application first.`);
   if (volume === undefined) return "The claim has no data yet. An application that needs it cannot start.";
   const found = await api
     .send({ method: "GET", path: apiPath({ resource: "persistentvolumes", name: volume }) })
