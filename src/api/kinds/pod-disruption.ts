@@ -29,13 +29,13 @@ export function isDisrupted({ status }: Pick<Pod, "status">): boolean {
   return isConditionTrue(status.conditions, disruptionTarget);
 }
 
-/** A pod's condition: how many of its container restarts were caused by restarts of the board. */
+/** A pod's condition: how many of its container restarts were caused by restarts of the board, or ordered by a user. */
 const boardRestarts = "bramble.io/BoardRestarts";
 
 /** Builds the condition that counts container restarts caused by board restarts. Returns undefined for 0. */
 export function boardRestartsCondition(count: number): PodCondition | undefined {
   if (count === 0) return undefined;
-  const message = `${count} container restarts were caused by restarts of the board`;
+  const message = `${count} container restarts were caused by restarts of the board, or ordered by a user`;
   return { type: boardRestarts, status: "True", reason: boardRestarted, message };
 }
 
@@ -44,3 +44,9 @@ export function boardRestartsOf({ status }: Pick<Pod, "status">): number {
   const text = findCondition(status.conditions, boardRestarts)?.message ?? "";
   return Number(/^\d{1,9}/.exec(text)?.[0] ?? 0);
 }
+
+/** The reason in the state of a container that `bramble compose stop` or `restart` has ended. */
+export const stoppedByOrder = "Stopped";
+
+/** A pod has this condition, with the status `False`, once a container that should last has been replaced by a new one. */
+export const containersKeptCondition = "bramble.io/ContainersKept";

@@ -1,12 +1,13 @@
 /** Restarts, stops and starts an application. None of these waits for the pods. */
 
-import { findReasonToRest, restartWorkload, setStopped, startWorkload } from "../../../api/requests/steer-workload.ts";
+import { findReasonToRest, restartWorkload, startWorkload } from "../../../api/requests/steer-workload.ts";
 import type { Application } from "../../../api/rules/applications/find-applications.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { isWorkloadActive, readWorkloadState } from "../../../api/rules/workload-state.ts";
 import type { RequestSession } from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { deleteFailedRuns } from "../../compose/contract/apply/run-again.ts";
+import { repeatFailedRuns } from "../../compose/contract/apply/run-again.ts";
+import { stopWorkload, takesContainerOrders } from "../../compose/contract/stop-service.ts";
 import { describeUnkeptData } from "../../compose/contract/unkept-data.ts";
 import { listPodsOf } from "./application-pods.ts";
 import { refuseOwned } from "./owner.ts";
@@ -16,12 +17,20 @@ function isApplicationStopped({ workloads }: Application): boolean {
   return !workloads.some(isWorkloadActive) && workloads.some((each) => readWorkloadState(each) === "stopped");
 }
 
-/** Lists the warnings for data that ends with the pods of these workloads. Show them before a restart or a stop. */
+/** Lists the warnings for data that ends with the pods of these workloads. Show them before a restart. */
 export function listRestartWarnings(application: ReadApplication, workloads = application.workloads): string[] {
   return workloads.flatMap((workload) => {
     const warning = describeUnkeptData(listPodsOf(application, [workload]));
     return warning === undefined ? [] : `${workload.metadata.name}: ${warning}`;
   });
+}
+
+/** A Compose service keeps its pods over a stop, and so all its data. */
+export function listStopWarnings(application: ReadApplication): string[] {
+  return listRestartWarnings(
+    application,
+    application.workloads.filter((each) => !takesContainerOrders(each)),
+  );
 }
 
 /** Replaces the pods of the workloads that run. Stopped ones stay stopped. */
@@ -37,7 +46,7 @@ export async function restartApplication(session: RequestSession, application: A
 export async function stopApplication(session: RequestSession, application: Application): Promise<void> {
   await refuseOwned(session, application);
   for (const workload of requireWorkloads(application).filter(isWorkloadActive))
-    await setStopped(session.request, workload, true);
+    await stopWorkload(session.request, workload);
 }
 
 /** Starts the workloads that are stopped or have failed. A completed Job only runs again if it is the whole application. */
@@ -45,7 +54,7 @@ export async function startApplication(session: RequestSession, application: App
   await refuseOwned(session, application);
   const workloads = requireWorkloads(application);
   const lasting = workloads.filter(({ kind }) => kind !== "Job");
-  if (application.type === "compose") await deleteFailedRuns(session, application.namespace, lasting, false);
+  if (application.type === "compose") await repeatFailedRuns(session, application.namespace, lasting, false);
   const idle = workloads.filter((each) => !isWorkloadActive(each));
   const due = idle.filter((each) => findReasonToRest(each) === undefined);
   const wouldStayIdle = due.length === 0 && idle.length === workloads.length;
