@@ -34,7 +34,7 @@ export function createFormerFoldersPart(listNamespaces: () => Promise<readonly s
       const reconcile = async () => {
         listed = await listNamespaces();
         reporter.node.annotate({ [formerFoldersAnnotation]: listed.toSorted().join(",") });
-        return awaitsFolder() ? { againMs } : undefined;
+        return awaitsFolder() ? { againMs } : {};
       };
       const loop = new PartLoop({ name: "former-folders", failure, reconcile }, context);
       loop.wake();
