@@ -34,7 +34,7 @@ import { systemClock as clock } from "../../src/platform/host/system-clock.ts";
 import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
 import { eventually } from "../support/lib/eventually.ts";
 import { offlineLeader } from "../support/offline-leader.ts";
-import { askVoter, fixtures, fleetsOfTwo, format5, sliceOn, unpackFixture } from "./stored-fleet.ts";
+import { askVoter, fixtures, fleetsOfTwo, format5, format6, sliceOn, unpackFixture } from "./stored-fleet.ts";
 
 type Workload = Deployment | DaemonSet | StatefulSet;
 const workloadResources: readonly Resource<Workload>[] = [deploymentResource, daemonSetResource, statefulSetResource];
@@ -173,4 +173,13 @@ it("the voter of format-5 knows the update entities that it has announced to Hom
     "homeassistant/device/bramble_format5_barn_deployments_ledger/config": ["update_main"],
     "homeassistant/device/bramble_format5_barn_deployments_scales/config": ["update_main"],
   });
+});
+
+it.each(["b1", "b2"])("the global service of format-6 on %s has that board's own folder", async (board) => {
+  const unpacked = unpackFixture(format6.format, "data.tar.gz", "second-board.tar.gz");
+  const { pods } = await sliceOn(board === "b1" ? unpacked : join(unpacked, board));
+  const db = pods.values().find(({ metadata }) => metadata.name.startsWith("db-"));
+  const folders = db?.spec.volumes?.flatMap(({ hostPath }) => hostPath?.path ?? []);
+  expect(folders).toEqual(["/var/lib/bramble-compose/tills/sales"]);
+  expect(readFileSync(join(unpacked, "bramble-compose", board, "tills/sales/rows"), "utf8")).toBe(`sold at ${board}\n`);
 });

@@ -71,8 +71,17 @@ export const format5 = {
   ],
 } as const;
 
+export const format6 = {
+  ...format3,
+  format: "format-6",
+  text: "kept since 0.9.0\n",
+  notesVolume: "pvc-36499d13-ca5b-4797-b394-bfd46d272e21",
+  workloadsOfFirst: ["db", "hello", "notes", "till", "web"],
+  workloadsOfSecond: ["db", "diary", "idle", "till", "web"],
+} as const;
+
 /** The fixtures with a second board. */
-export const fleetsOfTwo = [format3, format4, format5] as const;
+export const fleetsOfTwo = [format3, format4, format5, format6] as const;
 /** Those that also have markers, checksums, a trash and a bridge. */
 export const fleetsSinceFormat4 = [format4, format5] as const;
 
