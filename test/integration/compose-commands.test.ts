@@ -255,3 +255,11 @@ it("down --volumes warns of a full trash before it deletes anything", async () =
   };
   expect((await compose("-p shop down -v")).err).toMatch(/its trash may not keep the data of shop\/db.*stopped/s);
 });
+
+it("runs the sample of a shop", async () => {
+  changeFiles(home, { "sample.env": "DB_PASSWORD=horse" });
+  const sample = join(import.meta.dirname, "../../config/samples/shop");
+  await run(`-f ${sample} --env-file ${home}/sample.env up --wait --wait-timeout 60`);
+  expect(await listNames("/apis/apps/v1/namespaces/shop/daemonsets")).toEqual(["db", "sensor", "till"]);
+  expect((await listPods()).map(isPodReady)).toEqual([true, true, true]);
+});
