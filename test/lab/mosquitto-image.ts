@@ -4,7 +4,7 @@ import { programFiles } from "./redis-image.ts";
 
 export const mosquittoImageName = "mosquitto:lab";
 
-const programs = {
+export const mosquittoPrograms = {
   mosquitto: "/usr/sbin/mosquitto",
   mosquitto_pub: "/usr/bin/mosquitto_pub",
   mosquitto_sub: "/usr/bin/mosquitto_sub",
@@ -16,7 +16,7 @@ export async function writeMosquittoImage(path: string): Promise<void> {
     architecture: ownArchitecture,
     createdBy: "test/lab/mosquitto-image.ts",
     files: [
-      ...(await programFiles(programs)),
+      ...(await programFiles(mosquittoPrograms)),
       { name: "etc/passwd", mode: 0o644, content: "root:x:0:0::/:/bin/sh\n" },
       { name: "mosquitto.conf", mode: 0o644, content: "user root\nlistener 1883\nallow_anonymous true\n" },
     ],

@@ -32,22 +32,26 @@ const start = `
 [ -d postgres ] || { busybox tar -xf /first.tar && busybox mv first postgres; } || exit
 exec postgres -D postgres`;
 
-/** `script` runs instead of the database. */
-export async function writePostgresImage(path: string, name = postgresImageName, script = start): Promise<void> {
+/** The server, `psql`, further programs of this machine, and the first database as `/first.tar`. */
+export async function postgresFiles(further: Readonly<Record<string, string>> = {}): Promise<readonly ImageFile[]> {
   const timeZones = `/usr/share/postgresql/${basename(postgresDirectory)}/timezonesets/Default`;
-  const files: ImageFile[] = [
-    ...(await programFiles({ postgres: programPath("postgres"), psql: programPath("psql") })),
+  return [
+    ...(await programFiles({ postgres: programPath("postgres"), psql: programPath("psql"), ...further })),
     // The server does not start without the directory of its extensions.
     { name: `${postgresDirectory.slice(1)}/lib/`, mode: 0o755 },
     { name: timeZones.slice(1), mode: 0o644, content: readFileSync(timeZones) },
-    { name: "etc/passwd", mode: 0o644, content: "postgres:x:999:999::/:/bin/sh\n" },
+    { name: "etc/passwd", mode: 0o644, content: "root:x:0:0::/:/bin/sh\npostgres:x:999:999::/:/bin/sh\n" },
     { name: "first.tar", mode: 0o644, content: await packFirstDatabase() },
   ];
+}
+
+/** `script` runs instead of the database. */
+export async function writePostgresImage(path: string, name = postgresImageName, script = start): Promise<void> {
   await writeImage(path, {
     name,
     architecture: ownArchitecture,
     createdBy: "test/lab/postgres-image.ts",
-    files,
+    files: await postgresFiles(),
     config: { Env: ["PATH=/bin", "PGHOST=127.0.0.1"], Cmd: ["sh", "-c", script], User: "999:999", WorkingDir: "/data" },
   });
 }

@@ -16,6 +16,7 @@ bridges:
   - test/simulation/bridges/**
 compose:
   - test/{integration,lab}/**/compose*
+  - test/lab/{shops,upgraded-shops}.*
   - test/integration/{env-files,look-alike-projects,pasted-advice,waiting-networks}.*
 demo:
   - test/dashboard/demo.*
@@ -95,7 +96,7 @@ manual:
 ten-years:
   - test/lab/ten-years.*
 large-fleet:
-  - test/lab/large-fleet.*
+  - test/lab/{idle-shops,large-fleet}.*
 slow-boards:
   - test/lab/slow-boards.*
 tools:

@@ -1,0 +1,81 @@
+/**
+ * Shops that release 0.9.0 runs are upgraded. That release keeps a global service's named volume in a bare folder.
+ *
+ * @module-tag long
+ */
+import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
+import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
+import { describeFleet } from "./describe-fleet.ts";
+import { earlierReleases } from "./earlier-releases.ts";
+import { type Lab, upLab } from "./lab.ts";
+import { ownBuild } from "./lab-builds.ts";
+import { removeLab } from "./remove-lab.ts";
+import { Shops } from "./shop/shops.ts";
+import { eventually } from "./wait-until.ts";
+
+const name = "test-upgraded-shops";
+const boards = ["b1", "b2", "b3"];
+const { commit: released = "" } = earlierReleases.find(({ release }) => release === "0.9.0") ?? {};
+let lab: Lab;
+let shops: Shops;
+let starts: readonly string[];
+let rows: Awaited<ReturnType<typeof readAllRows>>;
+
+const readAllRows = () => Promise.all(boards.map((board) => shops.readRows(board)));
+
+async function listClaims(): Promise<readonly string[]> {
+  const { items } = await shops.user.client.list(persistentVolumeClaimResource, { namespace: "shop" });
+  const describe = ({ metadata: { labels, annotations }, status }: (typeof items)[number]) =>
+    `${labels?.["bramble.io/board-volume"]} ${annotations?.["bramble.io/own-board"]} ${status.phase}`;
+  return items.map(describe).sort();
+}
+const claimsOfAll = ["data", "receipts"].flatMap((volume) => boards.map((board) => `${volume} ${board} Bound`));
+
+beforeAll(async () => {
+  await removeLab(name);
+  const builds = Object.fromEntries(boards.map((board) => [board, released]));
+  const fleet = { boards: boards.length, voters: 1, engines: ["b3=podman"], systems: [], builds };
+  lab = await upLab({ name, ...fleet, bramble: true, say: () => {} });
+  shops = await Shops.prepare(lab);
+  await shops.up({ build: released });
+  // That release spreads the sales over all databases.
+  do {
+    for (const board of boards) await shops.sell(board);
+    rows = await readAllRows();
+  } while (rows.some(({ length }) => length < 3));
+  starts = await shops.listStarts();
+}, 900_000);
+afterEach(async ({ task }) => {
+  if (task.result?.state === "fail") console.error(await describeFleet(lab));
+});
+afterAll(() => removeLab(name));
+
+it("the upgrade restarts no container, and each board keeps its rows", async () => {
+  for (const board of ["b2", "b1", "b3"]) {
+    const readVersion = () => shops.user.kubectl(`get node ${board} -o jsonpath={.status.nodeInfo.kubeletVersion}`);
+    const before = await readVersion();
+    await lab.install(board, ownBuild);
+    await eventually(async () => expect(await readVersion()).not.toBe(before));
+  }
+  await eventually(async () => expect(await listClaims()).toEqual(claimsOfAll));
+  expect(await readAllRows()).toEqual(rows);
+  expect(await shops.listStarts()).toEqual(starts);
+});
+
+it("each board keeps its rows and receipts through the next compose up, an update and a power cut", async () => {
+  const before = await shops.audit();
+  await shops.up();
+  expect(await readAllRows()).toEqual(rows);
+  await shops.up({ version: 2 });
+  await lab.kill("b2");
+  await lab.start("b2");
+  expect(await readAllRows()).toEqual(rows);
+  expect(await shops.audit()).toEqual(before);
+  expect(await listClaims()).toEqual(claimsOfAll);
+});
+
+it("later sales stay on their boards", async () => {
+  const before = await shops.audit();
+  for (let round = 0; round < 10; round += 1) for (const board of boards) await shops.sell(board);
+  expect(await shops.audit()).toEqual(before);
+});
