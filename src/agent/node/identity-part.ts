@@ -57,7 +57,7 @@ export function startIdentityPart(
     reporter.node.annotate({ [identityTokenAnnotation]: formatTokens(tokens) });
     if (verdict.finding !== "none") reporter.node.reportAgain();
     // Only after the verdict, because a clone's report would overwrite the original's Node.
-    else if (resourceVersion !== judgedVersion) reporter.node.restoreFeatures();
+    else if (resourceVersion !== judgedVersion) reporter.node.restoreDropped(judgedVersion === undefined);
     judgedVersion = resourceVersion;
     if (verdict.finding !== "copyFound") return;
     clone = { address: describeOtherAddress(endpoint, ownAddress), seenMs: clock.monotonicMs() };

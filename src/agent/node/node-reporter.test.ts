@@ -1,4 +1,4 @@
-/** A board's features reach its Node, although voters of earlier releases drop them. */
+/** A board's features and annotations reach its Node, although voters of earlier releases drop them. */
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 import { agentBench } from "../../../test/support/agent/agent-bench.ts";
 import { nodeObject, type TestBoard } from "../../../test/support/agent/test-board.ts";
@@ -7,7 +7,11 @@ import { ownFeatures } from "../../api/declared-features.ts";
 import { identityTokenAnnotation } from "../../api/rules/board-health.ts";
 import { startIdentityPart } from "./identity-part.ts";
 
-const withTokens = (text: string) => ({ ...nodeObject.metadata, annotations: { [identityTokenAnnotation]: text } });
+const stored = { "bramble.io/wireguard-public-key": "key", "bramble.io/time-zone": "UTC" };
+const withTokens = (text: string) => ({
+  ...nodeObject.metadata,
+  annotations: { ...stored, [identityTokenAnnotation]: text },
+});
 const dropped = { ...nodeObject, metadata: withTokens("5/b") };
 const declared = { ...dropped, status: { declaredFeatures: ownFeatures } };
 let board: TestBoard;
@@ -50,6 +54,17 @@ it("reports dropped features once for each change of the Node and each connectio
   expect(await reportsAfter(() => {})).toBe(0);
   expect(await reportsAfter(reconnect)).toBe(1);
   expect(await reportsAfter(() => board.voter.put(declared))).toBe(0);
+  expect(await reportsAfter(reconnect)).toBe(0);
+});
+
+it("reports a dropped annotation on each connection, until a voter stores it", async () => {
+  const annotations = { "bramble.io/new": "shop" };
+  expect(await reportsAfter(() => board.agent.context.reporter.node.annotate(annotations))).toBe(1);
+  expect(await reportsAfter(() => {})).toBe(0);
+  expect(await reportsAfter(reconnect)).toBe(1);
+  expect(board.voter.nodes.at(-1)).toMatchObject({ metadata: { annotations } });
+  const metadata = { ...declared.metadata, annotations: { ...declared.metadata.annotations, ...annotations } };
+  expect(await reportsAfter(() => board.voter.put({ ...declared, metadata }))).toBe(0);
   expect(await reportsAfter(reconnect)).toBe(0);
 });
 

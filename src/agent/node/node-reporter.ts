@@ -54,12 +54,15 @@ export class NodeReporter {
   }
 
   /**
-   * Reports the Node again if it has no features: a voter of an earlier release drops them when it writes the status. If such
-   * a voter gets this report, it finds no change and writes nothing, so this does not repeat.
+   * Reports the Node again if it lacks its features or one of its annotations: a voter of an earlier release drops those that it
+   * does not know. If such a voter gets this report, it finds no change and writes nothing, so this does not repeat.
    */
-  restoreFeatures(): void {
-    const { spec, status } = this.#registered ?? {};
-    if (status === undefined || status.declaredFeatures !== undefined) return;
+  restoreDropped(isNewConnection: boolean): void {
+    const { metadata, spec, status } = this.#registered ?? {};
+    // A stored annotation stays, so only another voter, or an upgraded one, can make a difference to these.
+    const lacksAnnotation =
+      isNewConnection && Object.keys(this.#annotations).some((key) => metadata?.annotations?.[key] === undefined);
+    if (status === undefined || (status.declaredFeatures !== undefined && !lacksAnnotation)) return;
     // The leader writes the conditions of a board that is lost or has no pod addresses, and would undo each report.
     if (findCondition(status.conditions, "Ready")?.status === "Unknown" || spec?.podCIDR === undefined) return;
     this.reportAgain();
