@@ -5,6 +5,7 @@
  */
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
+import { ownBoardOf, perBoardVolumeOf } from "../../src/api/rules/volumes/per-board-claims.ts";
 import { describeFleet } from "./describe-fleet.ts";
 import { earlierReleases } from "./earlier-releases.ts";
 import { type Lab, upLab } from "./lab.ts";
@@ -25,9 +26,7 @@ const readAllRows = () => Promise.all(boards.map((board) => shops.readRows(board
 
 async function listClaims(): Promise<readonly string[]> {
   const { items } = await shops.user.client.list(persistentVolumeClaimResource, { namespace: "shop" });
-  const describe = ({ metadata: { labels, annotations }, status }: (typeof items)[number]) =>
-    `${labels?.["bramble.io/board-volume"]} ${annotations?.["bramble.io/own-board"]} ${status.phase}`;
-  return items.map(describe).sort();
+  return items.map((claim) => `${perBoardVolumeOf(claim)} ${ownBoardOf(claim)} ${claim.status.phase}`).sort();
 }
 const claimsOfAll = ["data", "receipts"].flatMap((volume) => boards.map((board) => `${volume} ${board} Bound`));
 
@@ -51,6 +50,7 @@ afterEach(async ({ task }) => {
 afterAll(() => removeLab(name));
 
 it("the upgrade restarts no container, and each board keeps its rows", async () => {
+  // One board is upgraded before the voter, and one after it.
   for (const board of ["b2", "b1", "b3"]) {
     const readVersion = () => shops.user.kubectl(`get node ${board} -o jsonpath={.status.nodeInfo.kubeletVersion}`);
     const before = await readVersion();
