@@ -140,9 +140,12 @@ it("a board that replaces a dead one gets that one's sales from the newest backu
     return board;
   });
   await waitUntilOffline("b6");
-  await user.bramble(`boards approve ${waiting.id} --replaces b6`);
+  const advice = await user.bramble(`boards approve ${waiting.id} --replaces b6`);
+  expect(advice).toContain("bramble volume promote --board b6");
   await joinFleet();
   await startBramble(record, spare);
+  await eventually(async () => expect(await user.bramble("volume status -n shop")).toContain("b6 (data missing)"));
+  await user.bramble("volume promote --board b6 --yes");
 
   await expectReturnToBackup("b6", backupMs, later);
   expect(await shops.listStarts(allBut("b6"))).toEqual(starts);
