@@ -16,9 +16,9 @@ services:
       PGRST_DB_ANON_ROLE: customer
     ports: ["3000:3000"]
     depends_on:
-      db: {condition: service_healthy}
+      db: { condition: service_healthy }
     restart: unless-stopped
-    deploy: {mode: global}
+    deploy: { mode: global }
 
   db:
     image: postgres:18-alpine
@@ -26,7 +26,7 @@ services:
       POSTGRES_PASSWORD: ${DB_PASSWORD:?choose a password for the database}
     # Each board has a volume of its own.
     volumes: [data:/var/lib/postgresql]
-    configs: [{source: schema, target: /docker-entrypoint-initdb.d/schema.sql}]
+    configs: [{ source: schema, target: /docker-entrypoint-initdb.d/schema.sql }]
     healthcheck:
       # Over TCP, because the server that fills a new database listens only on its socket.
       test: [CMD, pg_isready, --host=127.0.0.1, --username=postgres]
@@ -34,7 +34,7 @@ services:
       start_period: 2m
       start_interval: 2s
     restart: unless-stopped
-    deploy: {mode: global}
+    deploy: { mode: global }
 
   # An MQTT broker, to which a loop publishes the board's load.
   sensor:
@@ -47,7 +47,7 @@ services:
         exec mosquitto -c /mosquitto-no-auth.conf
     ports: ["1883:1883"]
     restart: unless-stopped
-    deploy: {mode: global}
+    deploy: { mode: global }
 
 configs:
   schema:

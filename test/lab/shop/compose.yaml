@@ -4,7 +4,7 @@ name: shop
 x-on-each-board: &on-each-board
   image: shop:1
   restart: unless-stopped
-  deploy: {mode: global}
+  deploy: { mode: global }
   environment:
     BOARD: "{{.Node.Hostname}}"
     VERSION: ${VERSION:-1}
@@ -16,8 +16,8 @@ services:
     ports: ["8080:8080"]
     volumes: [receipts:/receipts]
     depends_on:
-      db: {condition: service_healthy}
-      sensor: {condition: service_started}
+      db: { condition: service_healthy }
+      sensor: { condition: service_started }
 
   db:
     <<: *on-each-board
