@@ -54,7 +54,7 @@ async function measure(build: string): Promise<IdleCosts> {
     }
     const atMs = performance.now();
     const written = boards.map((board) => bytesToStorage(brambleProcess(name, board)));
-    const { resourceVersion } = (await shops.user.client.list(nodeResource)).metadata;
+    const { resourceVersion } = await shops.user.client.list(nodeResource);
     return { bytes, atMs, written, revision: Number(resourceVersion) };
   };
   const before = await read();

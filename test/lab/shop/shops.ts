@@ -38,7 +38,16 @@ export interface Audit {
 export const noFaults: Audit = { missing: [], misplaced: [] };
 
 const betweenSalesMs = 1_000;
-const buy = ["curl", "--silent", "--fail", "--noproxy", "*", "--max-time", "8", "http://localhost:8080/cgi-bin/sale"];
+const buy = [
+  "curl",
+  "--silent",
+  "--fail",
+  "--noproxy",
+  "*",
+  "--max-time",
+  "8",
+  "http://localhost:8080/cgi-bin/sale",
+] as const;
 
 export class Shops {
   /** Has the namespace `shop`, and the Compose file in its folder. */
