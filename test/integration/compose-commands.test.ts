@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ApiTransport } from "../../src/api/exchange.ts";
 import { podResource, podStatusText } from "../../src/api/kinds/pod.ts";
+import { isPodReady } from "../../src/api/kinds/pod-state.ts";
 import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
 import { convertProject } from "../../src/capabilities/compose/contract/convert/convert-project.ts";
 import {

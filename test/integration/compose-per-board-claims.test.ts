@@ -123,7 +123,7 @@ it("does not begin empty on a new card if a backup has the board's folder", asyn
   const body = { metadata: { name: "nightly" }, spec: { repository: "/mnt/usb", board: "b1", secretName: "backup" } };
   const path = "/apis/bramble.io/v1/backupschedules";
   expect((await fleet.test.send("POST", path, body)).status).toBe(201);
-  const hostPaths = [{ board: "b2", path: "/var/lib/bramble-compose/default/data", backup: "0a1b2c3d" }];
+  const hostPaths = [{ board: "b2", path: "/var/lib/bramble-compose/default/data", time: "2026-01-01T00:00:00Z" }];
   await fleet.test.send("PATCH", `${path}/nightly/status`, { status: { hostPaths } }, "application/merge-patch+json");
   for (const board of ["b1", "b2"]) await upgrade(board);
   for (const board of fleet.boards.values()) board.statusOf = () => ({ phase: "Pending" });

@@ -24,7 +24,7 @@ function hasOnlyFolder({ namespace, name }: ClaimName, schedules: readonly Backu
   const key = `${namespace}/${name}`;
   if (schedules.some(({ status }) => indexClaims(status).get(key)?.backup !== undefined)) return false;
   return schedules.some(({ status }) =>
-    status.hostPaths?.some((entry) => entry.backup !== undefined && claimKeyOfFormerFolder(pathKey(entry)) === key),
+    status.hostPaths?.some((entry) => entry.time !== undefined && claimKeyOfFormerFolder(pathKey(entry)) === key),
   );
 }
 
