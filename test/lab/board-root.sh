@@ -19,7 +19,7 @@ overlay() {
   rm -rf "$3"
   mkdir -p "$2" "$3" "$root$1"
   chmod --reference="$1" "$2"
-  mount -t overlay -o "lowerdir=$1,upperdir=$2,workdir=$3,index=off,volatile" board "$root$1"
+  mount -t overlay -o "noatime,lowerdir=$1,upperdir=$2,workdir=$3,index=off,volatile" board "$root$1"
 }
 own() { overlay "$1" "$changes$1" "$directory/work/${1//\//-}"; }
 bind() {
@@ -51,6 +51,8 @@ done
 mount -t tmpfs -o mode=755 board "$root$(dirname "$lab")"
 own "$lab"
 bind "$directory"
+# As on Raspberry Pi OS. Otherwise the kernel would count a new access time as its reader's write.
+mount -o remount,bind,noatime "$root$directory"
 
 overlay /dev /run/dev/upper /run/dev/work
 bind /dev/pts

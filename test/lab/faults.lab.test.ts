@@ -153,8 +153,6 @@ describe("a fleet of three voters", () => {
   it("writes nothing while nothing happens, and holds no election", {
     timeout: (idleSeconds + 300) * 1_000,
   }, async () => {
-    // Without `noatime`, the kernel updates a program's access time once a day, and counts that as its caller's write.
-    await Promise.all(boards.map((board) => lab.on(board)(["mount", "-o", "remount,bind,noatime", "/"])));
     // Also while the leader asks a repository, and looks for changes by hand.
     await using source = await addLabSource(lab, { "map.json": JSON.stringify(configMap("from-git")) });
     const leadership = await leadershipOf(lab);

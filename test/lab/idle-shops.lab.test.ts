@@ -40,8 +40,6 @@ async function measure(build: string): Promise<IdleCosts> {
   const builds = Object.fromEntries(boards.map((board) => [board, build]));
   const fleet = { boards: size, voters, builds, engines: ["podman"], systems: [], empty: true };
   const lab = await upLab({ name, ...fleet, bramble: true, say: () => {} });
-  // Otherwise the kernel updates a program's access time once a day, and counts that as its caller's write.
-  for (const board of boards) await lab.on(board)(["mount", "-o", "remount,bind,noatime", "/"]);
   const shops = await Shops.prepare(lab);
   await shops.up({ build, timeoutSeconds: startSeconds });
   await pause(restSeconds * 1_000);
