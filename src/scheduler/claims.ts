@@ -7,6 +7,7 @@ import { isPodFinished } from "../api/kinds/pod-state.ts";
 import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
 import { claimsOfPod, findClaimOwnerProblem, holdsClaim } from "../api/pod-claims.ts";
 import { dataSourceOf } from "../api/rules/volumes/data-source.ts";
+import { listPerBoardClaims } from "../api/rules/volumes/per-board-claims.ts";
 import { explainUnboundClaim, volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { holdAnnotation, selectedNodeAnnotation } from "../api/volume-names.ts";
 import type { NewVolume } from "./candidate.ts";
@@ -31,7 +32,8 @@ export type ClaimsDecision =
       readonly volumes: readonly PersistentVolume[];
       readonly newVolumes: readonly NewVolume[];
     }
-  | { readonly kind: "wait"; readonly message: string };
+  /** `isPassing`: the leader is about to create the claim. */
+  | { readonly kind: "wait"; readonly message: string; readonly isPassing?: boolean };
 
 /**
  * Finds the volumes of the pod's claims, or why the pod must wait. A `WaitForFirstConsumer` claim only restricts the
@@ -44,6 +46,15 @@ export function resolvePodClaims(pod: Pod, lookup: ClaimLookup): ClaimsDecision 
   for (const podClaim of claimsOfPod(pod)) {
     const { name, isEphemeral } = podClaim;
     const claim = lookup.claim(namespace, name);
+    if (
+      (claim === undefined || claim.metadata.deletionTimestamp !== undefined) &&
+      listPerBoardClaims(pod).includes(name)
+    )
+      return {
+        kind: "wait",
+        message: `waiting for the leader to create the persistentvolumeclaim "${name}".`,
+        isPassing: true,
+      };
     if (claim === undefined) {
       const message = isEphemeral
         ? `waiting for ephemeral volume controller to create the persistentvolumeclaim "${name}".`

@@ -12,7 +12,7 @@ import { podDisruptionBudgetResource } from "../api/kinds/policy/pod-disruption-
 import { isGated } from "../api/kinds/scheduling-gates.ts";
 import { type StorageClass, storageClassResource } from "../api/kinds/storage/storage-class.ts";
 import { findCondition } from "../api/meta/condition.ts";
-import { formatTime } from "../api/meta/time.ts";
+import { formatTime, parseTime } from "../api/meta/time.ts";
 import { claimsOfPod } from "../api/pod-claims.ts";
 import { storageBytes } from "../api/rules/volumes/matching-volume.ts";
 import { storageClassNamed } from "../api/rules/volumes/storage-class-name.ts";
@@ -25,6 +25,7 @@ import { EventRecorder } from "../client/event-recorder.ts";
 import type { Change } from "../client/informer.ts";
 import { objectKey } from "../client/object-cache.ts";
 import { isConflict, isNotFound } from "../client/refusal.ts";
+import { epochMs } from "../lib/dates.ts";
 import { sameJson } from "../lib/same-json.ts";
 import { AssumedPods } from "./assumed-pods.ts";
 import type { Candidate, NewVolume, Placement } from "./candidate.ts";
@@ -44,6 +45,9 @@ import { planPlacement } from "./plan.ts";
 import { planPreemption, priorityOf } from "./preemption.ts";
 import type { SchedulerExtension } from "./scheduler-plugin.ts";
 import { pinnedBoard } from "./succession.ts";
+
+/** A passing wait is not reported for so long, because rollouts take an unschedulable pod for a broken one. */
+const passingWaitMs = 30_000;
 
 const schedulerName = "default-scheduler";
 /** The maximum number of concurrent bindings: enough for the Raft log to batch many into one disk write. */
@@ -146,7 +150,11 @@ export function schedulerController(
     const [waits] = plugins.flatMap((plugin) => plugin.whyWaits?.(pod) ?? []);
     if (waits !== undefined) return reportWait(pod, waits, signal);
     const claimed = resolvePodClaims(pod, lookup);
-    if (claimed.kind === "wait") return reportWait(pod, claimed.message, signal);
+    if (claimed.kind === "wait") {
+      const ageMs = epochMs(clock.now()) - parseTime(pod.metadata.creationTimestamp ?? "");
+      const isQuiet = claimed.isPassing === true && ageMs < passingWaitMs;
+      return isQuiet ? { kind: "after", delayMs: passingWaitMs } : reportWait(pod, claimed.message, signal);
+    }
     // No `await` from here to `assumed.add`: otherwise another decision could see the board without this pod.
     const filters = [
       ...plugins.flatMap((plugin) => plugin.filterFor?.(pod) ?? []),

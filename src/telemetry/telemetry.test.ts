@@ -198,7 +198,7 @@ it("follows the ports that a board reports, and raises no alarm for a board that
   await soonAt(problem).toEqual({});
   report(8080);
   await soon("daemonsets/web").toMatchObject({ verdict: { state: "Down" } });
-  measure({});
+  measure({ ports: [] });
   await soon("daemonsets/web").toMatchObject({ verdict: { state: "Running" } });
 });
 

@@ -76,6 +76,16 @@ it("gives each board its own claim, which updates and a renamed project keep, an
   expect(fleet.test.store.transactions).toBe(transactions);
 });
 
+it("takes no board for broken while its claim is being created", async () => {
+  for (const board of ["b1", "b2"]) await upgrade(board);
+  await apply("db:1");
+  await waitForPods("b1 db:1 data.b1", "b2 db:1 data.b2");
+  await fleet.pass(2_000);
+  const { items } = (await fleet.test.get("/api/v1/namespaces/default/events")).body;
+  expect(items.filter(({ type }: { type: string }) => type === "Warning")).toEqual([]);
+  expect((await fleet.client.list(daemonSetResource)).items[0]?.status.boards?.broken).toBeUndefined();
+});
+
 it("gives a running pod of 0.9.0 the claim once its board has taken the folder over", async () => {
   await apply("db:1", { isFormer: true });
   await waitForPods("b1 db:1", "b2 db:1");

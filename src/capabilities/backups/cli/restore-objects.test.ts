@@ -1,7 +1,9 @@
 /** `bramble backup restore claim` for the two claims of one pod, with a real API server. The test plays a leader of 0.8.0. */
+
 import { beforeEach, describe, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
+import { ownFeatures } from "../../../api/declared-features.ts";
 import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
 import { ownBoardLabel } from "../../../api/rules/volumes/per-board-claims.ts";
 import type { RequestSession } from "../../../api/typed-requests.ts";
@@ -556,6 +558,7 @@ describe("an application of which each board has its own claim", () => {
 
   /** s3 is not connected, and no backup has s4. */
   beforeEach(async () => {
+    await send("PATCH", "/api/v1/nodes/b1/status", { status: { declaredFeatures: ownFeatures } });
     const labels = { [composeProjectLabel]: "shop" };
     const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
     const metadata = { labels, annotations: { "bramble.io/per-board-claims": "data" } };

@@ -14,12 +14,11 @@ import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isTerminating } from "../../../../api/kinds/pod-state.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
-import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
 import { decidePlacement } from "../../../../api/rules/daemon-set/placement.ts";
 import { templateHash } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { replacedPodParameter, type SuccessorWait } from "../../../../api/rules/successor-wait.ts";
 import { explainUnknownFolders, hasFormerFolders } from "../../../../api/rules/volumes/former-folders.ts";
-import { namePerBoardClaim, readPerBoardVolumes } from "../../../../api/rules/volumes/per-board-claims.ts";
+import { listPerBoardClaims } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import type { ApiClient } from "../../../../client/api-client.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
@@ -171,10 +170,7 @@ export class SuccessorChecker implements SuccessorChecks {
   /** `admitted` has the tolerations, requests and priority that admission adds. Its claims may be those of another pod of a StatefulSet. */
   #explainNoPlace(workload: Workload, { old, next }: Replacement, admitted: Pod): string | undefined {
     const volumes: PersistentVolume[] = [];
-    // These are created with the pod.
-    const own = Array.from(readPerBoardVolumes(next.metadata).keys(), (name) =>
-      namePerBoardClaim(name, boardOfPod(next) ?? ""),
-    );
+    const own = listPerBoardClaims(next);
     for (const { name } of claimsOfPod(next).filter(({ name, isEphemeral }) => !isEphemeral && !own.includes(name))) {
       const claim = this.#claims.cache.get(`${workload.metadata.namespace}/${name}`);
       if (claim === undefined) return `PersistentVolumeClaim ${name} does not exist: create it`;
