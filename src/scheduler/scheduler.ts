@@ -151,7 +151,7 @@ export function schedulerController(
     if (waits !== undefined) return reportWait(pod, waits, signal);
     const claimed = resolvePodClaims(pod, lookup);
     if (claimed.kind === "wait") {
-      const ageMs = epochMs(clock.now()) - parseTime(pod.metadata.creationTimestamp ?? "");
+      const ageMs = epochMs(clock.now()) - (parseTime(pod.metadata.creationTimestamp ?? "") ?? 0);
       const isQuiet = claimed.isPassing === true && ageMs < passingWaitMs;
       return isQuiet ? { kind: "after", delayMs: passingWaitMs } : reportWait(pod, claimed.message, signal);
     }

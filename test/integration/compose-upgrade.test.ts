@@ -203,6 +203,17 @@ it("a source neither holds nor restarts a project of 0.8.0 with secret values, i
   await applyWithRules3("meter", "meter");
   const before = await readTemplate();
   expect(await fleet.round()).toMatch(/^Synced: (?!.*earlier release)/);
-  expect(await readRules()).toBe("4");
+  expect(await readRules()).toBe("5");
   expect(await readTemplate()).toEqual(before);
+});
+
+it("a source holds a project of 0.9.0 whose global service has a volume and a password", async () => {
+  const db = "{image: db, environment: {PASSWORD: hunter2}, volumes: [data:/data], deploy: {mode: global}}";
+  changeFiles(fleet.home, { "shop/compose.yaml": `services: {db: ${db}}\nvolumes: {data: }` });
+  await fleet.addSource({ folder: fleet.home });
+  expect(await fleet.round()).toMatch(/^Synced/);
+  const metadata = { annotations: { "bramble.io/compose-rules": "4" } };
+  await fleet.api.send("PATCH", `${apps}/daemonsets/db`, { metadata }, mergePatch);
+  await fleet.changeLeader();
+  expect(await fleet.round()).toContain(held);
 });

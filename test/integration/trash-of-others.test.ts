@@ -202,6 +202,7 @@ it("the restore of a host path is refused beside a namespace's only data", async
   await putInTrash("blog", 600 * kB);
   const chosen = { path: join(bench.disk, "folder"), root: "/", snapshot: "0", bytes: 1_700 * kB, isUsed: false };
   const job = { type: "restorePaths", paths: [chosen], aside: 1 };
-  await expect(restorePaths({} as Loose, job as Loose, { directories } as Loose, signal)).rejects.toThrow(refusal);
+  const volumes = { directories, holdPaths: async () => new DisposableStack() };
+  await expect(restorePaths({} as Loose, job as Loose, volumes as Loose, signal)).rejects.toThrow(refusal);
   expect(await listAfterDiskCheck()).toEqual(["blog"]);
 });

@@ -558,7 +558,9 @@ describe("an application of which each board has its own claim", () => {
 
   /** s3 is not connected, and no backup has s4. */
   beforeEach(async () => {
-    await send("PATCH", "/api/v1/nodes/b1/status", { status: { declaredFeatures: ownFeatures } });
+    // No leader runs here, so the command must carry its operations out.
+    const declaredFeatures = ownFeatures.filter((name) => name !== "ClaimOperations");
+    await send("PATCH", "/api/v1/nodes/b1/status", { status: { declaredFeatures } });
     const labels = { [composeProjectLabel]: "shop" };
     const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
     const metadata = { labels, annotations: { "bramble.io/per-board-claims": "data" } };

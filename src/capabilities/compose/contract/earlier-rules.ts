@@ -10,6 +10,8 @@ export const currentRules = 5;
 export const secretByOriginRules = 3;
 /** The first version that obeys Swarm's templates, balena's labels and `create_host_path`. */
 export const fleetFilesRules = 4;
+/** The first version that gives a global service a claim on each board. */
+export const perBoardClaimsRules = 5;
 
 /** A difference from earlier releases. */
 export interface RuleChange {

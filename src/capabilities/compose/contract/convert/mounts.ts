@@ -9,7 +9,7 @@ import {
   requiredPathsAnnotation,
   sizeLabel,
 } from "../annotations.ts";
-import { fleetFilesRules } from "../earlier-rules.ts";
+import { fleetFilesRules, perBoardClaimsRules } from "../earlier-rules.ts";
 import { baseName, relativePath, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts";
@@ -123,7 +123,7 @@ function convertVolumeMount(mount: Mount, owner: Value): Fields {
   if (elsewhere !== undefined) return { ...elsewhere, subPath };
   const claim = external ?? toKubernetesName(source ?? `${owner.key}${mountPath}`);
   if (external !== undefined) conversion.shared.set(claim, { name: claim, isExternal: true });
-  const name = pod.isGlobal ? pod.addPerBoardClaim(claim, readClaimSize(declared)) : pod.addClaim(claim);
+  const name = pod.isGlobal ? addPerBoardClaim(mount, claim, readClaimSize(declared)) : pod.addClaim(claim);
   if (copies) pod.addToAnnotation(fillAnnotation, name);
   if (external !== undefined)
     conversion.note(
@@ -158,6 +158,12 @@ function convertVolumeMount(mount: Mount, owner: Value): Fields {
   const origin = source === undefined ? `${mountPath} of ${owner.key}` : `the volume ${source}`;
   addClaim(claim, origin, declared, conversion, readClaimSize(declared));
   return { name, mountPath, subPath, readOnly };
+}
+
+function addPerBoardClaim({ value, mountPath, pod, conversion }: Mount, claim: string, size?: string): string {
+  const change = `${mountPath} is the claim ${showClaim(claim, pod)} on each board, with the data that it has: the service restarts once`;
+  conversion.noteChange(value, change, perBoardClaimsRules);
+  return pod.addPerBoardClaim(claim, size);
 }
 
 /** The name by which a person finds the pod's claim. */
@@ -436,7 +442,7 @@ function mountDataFolder(mount: Mount, shown: string, kind: "folder" | "file" = 
   const [, top = shown, subPath] = /^((?:\.\.\/)*[^/]+)(?:\/(.+))?$/s.exec(shown) ?? [];
   const claim = toKubernetesName(top === "." ? "folder" : `${kind}-${top.replaceAll("..", "up")}`);
   if (pod.isGlobal)
-    return { claim, subPath, fields: { name: pod.addPerBoardClaim(claim), mountPath, subPath, readOnly } };
+    return { claim, subPath, fields: { name: addPerBoardClaim(mount, claim), mountPath, subPath, readOnly } };
   pod.hasFolderClaim = true;
   addClaim(claim, `the ${kind} ${top}`, value, conversion);
   return { claim, subPath, fields: { name: pod.addClaim(claim), mountPath, subPath, readOnly } };
