@@ -92,9 +92,17 @@ function findObstacle(ended: PodContainer, spec: RuntimeContainerSpec, start: La
   if (ended.image !== spec.labels[label.image]) return "its image has changed";
   if (engineIdOf(ended.sandboxId) !== engineIdOf(start.sandbox.id))
     return "the pod's sandbox was removed from the engine, or could not be started again";
+  if (engineIdOf(ended.labels[label.networkSandbox] ?? "") !== engineIdOf(spec.labels[label.networkSandbox] ?? ""))
+    return "the pod whose network it uses was replaced";
   const settings = ended.labels[label.settings];
-  // Without the hash, the container's device numbers are unknown, and may belong to other devices by now.
-  if (settings === undefined) return spec.devices && "an earlier release had created the former one with devices";
+  if (settings === undefined) {
+    // Without the hash, the container's device numbers and stored values are unknown, and may be outdated by now.
+    const { env = [], envFrom = [] } = start.container;
+    const hasValues =
+      envFrom.length > 0 || env.some(({ valueFrom }) => valueFrom?.secretKeyRef ?? valueFrom?.configMapKeyRef);
+    if (spec.devices === undefined && !hasValues) return undefined;
+    return "an earlier release had created the former one with devices, or with variables that may have changed";
+  }
   return settings === spec.labels[label.settings]
     ? undefined
     : "its variables, limits, devices or the places of its volumes have changed";

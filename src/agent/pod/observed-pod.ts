@@ -29,6 +29,8 @@ export const label = {
   group: "bramble.io/group",
   /** On a sandbox: the shim that it shares with its containers. */
   shim: "bramble.io/shim",
+  /** On a container in another pod's network: the id of the sandbox that it has joined. */
+  networkSandbox: "bramble.io/network-sandbox",
   /** On a lasting container: the attempt that created it, and a hash of the settings that a later run cannot change. */
   firstAttempt: "bramble.io/first-attempt",
   settings: "bramble.io/settings-hash",

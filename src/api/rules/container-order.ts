@@ -9,6 +9,10 @@ const orderSchema = z.object({
   serial: z.string(),
   /** Replaces the pod's grace period. */
   graceSeconds: z.int().min(0).optional(),
+  /** The start also repeats a script that has completed. */
+  repeats: z.boolean().optional(),
+  /** The start follows an apply, so a stopped pod of an earlier version waits for its replacement instead. */
+  followsApply: z.boolean().optional(),
 });
 
 export type ContainerOrder = z.infer<typeof orderSchema>;

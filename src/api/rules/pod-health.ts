@@ -1,7 +1,7 @@
 /** Tells a pod that is broken from one that is only starting, as after a power cut. Pure. */
 import { memoize } from "../../lib/memoize.ts";
 import type { Pod } from "../kinds/pod.ts";
-import { boardRestarted, boardRestartsOf } from "../kinds/pod-disruption.ts";
+import { boardRestarted, boardRestartsOf, stoppedByOrder } from "../kinds/pod-disruption.ts";
 import { isPodReady } from "../kinds/pod-state.ts";
 import type { ContainerStatus } from "../kinds/pod-status.ts";
 import { findCondition } from "../meta/condition.ts";
@@ -108,7 +108,9 @@ const listRestarting = memoize((pod: Pod): readonly ContainerStatus[] => {
 
 /** A container that has run before may only wait for something that starts with its board, such as a device. */
 function cannotStart({ state: { waiting }, lastState, restartCount }: ContainerStatus): boolean {
-  const isPrepared = ["ContainerCreating", "PodInitializing", dependencyWaitReason].includes(waiting?.reason ?? "");
+  const isPrepared = ["ContainerCreating", "PodInitializing", dependencyWaitReason, stoppedByOrder].includes(
+    waiting?.reason ?? "",
+  );
   return waiting !== undefined && !isPrepared && restartCount === 0 && lastState.terminated === undefined;
 }
 

@@ -9,9 +9,9 @@ import { isOutdated } from "./rollout.ts";
 
 export type FindWait = (board: string) => SuccessorWait | undefined;
 
-/** Returns why the board waits before its turn. */
+/** Returns why the board waits before its turn. A return to an earlier version does not wait. */
 export function findPassingWait(board: BoardView, findWait: FindWait): SuccessorWait | undefined {
-  const wait = isOutdated(board) ? findWait(board.name) : undefined;
+  const wait = isOutdated(board) && board.target.isCurrent ? findWait(board.name) : undefined;
   return wait === undefined || isSuccessorFault(wait) ? undefined : wait;
 }
 

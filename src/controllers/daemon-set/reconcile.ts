@@ -86,7 +86,12 @@ export function daemonSetController(
     const boards = nodes.cache.list();
     const waitMs = (board: string) => backoff.waitMs(`${uid} ${board}`, clock.monotonicMs());
     const last = lastPasts.get(key);
-    const findWait = updateOrder?.waitsOf(set) ?? (() => undefined);
+    const findOrderWait = updateOrder?.waitsOf(set);
+    const findWait = (board: string) => {
+      const wait = findOrderWait?.(board);
+      const node = wait && nodes.cache.get(board);
+      return node && gate?.leavesRollout(node) ? undefined : wait;
+    };
     const snapshot: DaemonSetSnapshot = {
       set,
       nodes: boards,

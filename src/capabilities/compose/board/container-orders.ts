@@ -4,7 +4,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import type { AgentContext } from "../../../agent/agent-context.ts";
-import { findLatestContainer, type ObservedPod } from "../../../agent/pod/observed-pod.ts";
+import { findLatestContainer, type ObservedPod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
 import type { ContainerVerdict, ContainerVerdicts } from "../../../agent/pod/plan.ts";
 import { podDirectory } from "../../../agent/pod/pod-mounts.ts";
 import { makeDirectories } from "../../../agent/volumes/make-path.ts";
@@ -13,6 +13,7 @@ import { stoppedByOrder } from "../../../api/kinds/pod-disruption.ts";
 import { type ContainerOrder, containerOrderAnnotation } from "../../../api/rules/container-order.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { jsonAs } from "../../../lib/parse-json.ts";
+import { findContainerLifecycle, lifecycleAnnotation } from "../contract/lifecycle.ts";
 
 const recordSchema = z.object({
   /** The order's annotation. */
@@ -69,9 +70,9 @@ export class ContainerOrders {
     return changed;
   }
 
-  /** The ended runs that the order wants to be followed by another one, whatever their restart policy says. */
+  /** The runs that the order wants to be followed by another one, whatever their restart policy says. */
   listDue({ containers }: ObservedPod) {
-    return containers.filter(({ id, state }) => state === "exited" && this.#record?.due.includes(id));
+    return containers.filter(({ id }) => this.#record?.due.includes(id));
   }
 
   async #write(path: string, record: OrderRecord): Promise<void> {
@@ -106,7 +107,14 @@ function planRecord(before: OrderRecord, order: ContainerOrder, pod: Pod, observ
   if (before.order === text) return before;
   const latest = pod.spec.containers.flatMap(({ name }) => findLatestContainer(observed, "app", name) ?? []);
   const running = latest.filter(({ state }) => state === "running").map(({ id }) => id);
-  const ended = latest.filter(({ state }) => state !== "running").map(({ id }) => id);
+  const lifecycle = lifecycleAnnotation.read(pod).value;
+  const hasCompleted = ({ id, name, state, exitCode }: PodContainer) =>
+    state === "exited" &&
+    exitCode === 0 &&
+    !before.stopped.includes(id) &&
+    findContainerLifecycle(lifecycle, name).mayComplete === true;
+  const repeats = order.action === "restart" || order.repeats === true;
+  const ended = latest.filter((run) => run.state !== "running" && (repeats || !hasCompleted(run))).map(({ id }) => id);
   const earlier = observed.containers.map(({ id }) => id).filter((id) => before.stopped.includes(id));
   if (order.action === "start") return { order: text, stopped: earlier, due: ended };
   const due = order.action === "restart" ? [...running, ...ended] : [];

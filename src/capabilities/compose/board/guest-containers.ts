@@ -1,12 +1,14 @@
 /** Decides when the containers of a guest run, and gives them the network of its host. */
+
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import type { ContainerAdditions } from "../../../agent/pod/container-spec.ts";
-import type { ObservedPod } from "../../../agent/pod/observed-pod.ts";
+import { label, type ObservedPod } from "../../../agent/pod/observed-pod.ts";
 import type { ContainerVerdict, ContainerVerdicts } from "../../../agent/pod/plan.ts";
 import type { ChangedMounts, StartingContainer } from "../../../agent/pod/pod-hooks.ts";
 import { podDirectory } from "../../../agent/pod/pod-mounts.ts";
 import { StepError } from "../../../agent/pod/step-error.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
+import { hasStopOrder } from "../../../api/rules/container-order.ts";
 import { appNameLabel, networkOfAnnotation } from "../contract/annotations.ts";
 import { readMembership } from "../contract/networks.ts";
 
@@ -16,9 +18,6 @@ export interface Sandboxes {
   readonly running: Map<string, string>;
   readonly ready: Set<string>;
 }
-
-/** On a guest's container: the id of the sandbox whose network it has joined. */
-const joinedLabel = "bramble.io/network-sandbox";
 
 /** Finds the host. The pod's annotation gives no right: only the API server's grant on the pod's Service counts. */
 function findHost({ metadata }: Pod, { running, ready }: Sandboxes, context: AgentContext) {
@@ -32,9 +31,11 @@ function findHost({ metadata }: Pod, { running, ready }: Sandboxes, context: Age
     .filter((service) => service.namespace === containerIn && readMembership(service)?.containers?.includes(networkOf))
     .flatMap(({ endpoints }) => endpoints.flatMap(({ address, terminating }) => (terminating ? [] : address)));
   for (const [uid, sandbox] of running) {
-    const isInNamespace = context.slice().pods.get(uid)?.metadata.namespace === containerIn;
-    if (isInNamespace && addresses.includes(context.addresses.addressOf(uid) ?? ""))
-      return { uid, sandbox, isReady: ready.has(uid) };
+    const pod = context.slice().pods.get(uid);
+    if (pod === undefined || pod.metadata.namespace !== containerIn) continue;
+    const isStopped = hasStopOrder(pod);
+    if (addresses.includes(context.addresses.addressOf(uid) ?? ""))
+      return { uid, sandbox, isStopped, isReady: ready.has(uid) && !isStopped };
   }
   return undefined;
 }
@@ -45,7 +46,7 @@ function describeWait({ metadata }: Pod): StepError {
   return new StepError("NetworkNotReady", message, { isPassing: true });
 }
 
-/** Containers start only while the host is ready, so that none runs before a VPN's tunnel. They follow a new host. */
+/** Containers start only while the host is ready, so that none runs before a VPN's tunnel. They stop with it, and follow a new host. */
 export function judgeGuest(
   pod: Pod,
   observed: ObservedPod,
@@ -56,11 +57,14 @@ export function judgeGuest(
   return new Map(
     pod.spec.containers.flatMap(({ name }): [string, ContainerVerdict][] => {
       const newest = observed.containers.find((container) => container.name === name);
-      const hasFormerHost = host !== undefined && newest !== undefined && newest.labels[joinedLabel] !== host.sandbox;
+      const hasFormerHost =
+        host !== undefined && newest !== undefined && newest.labels[label.networkSandbox] !== host.sandbox;
       if (newest?.state === "running") {
-        const message = `Container ${name} restarts, because the pod whose network it uses was replaced`;
+        const message = host?.isStopped
+          ? `Container ${name} stops, because the service whose network it uses is stopped`
+          : `Container ${name} restarts, because the pod whose network it uses was replaced`;
         const graceSeconds = pod.spec.terminationGracePeriodSeconds;
-        return hasFormerHost ? [[name, { type: "stop", message, graceSeconds }]] : [];
+        return hasFormerHost || host?.isStopped ? [[name, { type: "stop", message, graceSeconds }]] : [];
       }
       if (host?.isReady !== true) return [[name, { type: "wait", problem: describeWait(pod).problem }]];
       return hasFormerHost ? [[name, { type: "startAtOnce" }]] : [];
@@ -86,5 +90,5 @@ export function mountHostFiles(start: StartingContainer<AgentContext>, sandboxes
 
 export function joinHostNetwork(start: StartingContainer<AgentContext>, sandboxes: Sandboxes): ContainerAdditions {
   const { sandbox } = requireHost(start, sandboxes);
-  return { changeSpec: (spec) => ({ ...spec, network: { sandbox } }), labels: { [joinedLabel]: sandbox } };
+  return { changeSpec: (spec) => ({ ...spec, network: { sandbox } }), labels: { [label.networkSandbox]: sandbox } };
 }

@@ -1,6 +1,8 @@
 /** Runs the containers of a pod with `network_mode: container:` in the network of another pod, its host. */
+
 import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
+import { stoppedByOrder } from "../../../api/kinds/pod-disruption.ts";
 import { isPodReady } from "../../../api/kinds/pod-state.ts";
 import { networkOfAnnotation } from "../contract/annotations.ts";
 import type { Sandboxes } from "./guest-containers.ts";
@@ -35,8 +37,13 @@ export function networkExtension({ board, context, wake }: ExtensionHost): Agent
       else sandboxes.running.set(uid, id);
       wakeGuests();
     },
+    sliceChanged: wakeGuests,
     podSeen({ metadata: { uid = "" } }, status) {
-      const isReady = status !== undefined && isPodReady({ status });
+      // A stopped pod stays Ready, also between the order to start and its first run.
+      const isStopped = status?.containerStatuses?.some(
+        ({ state }) => (state.terminated ?? state.waiting)?.reason === stoppedByOrder,
+      );
+      const isReady = status !== undefined && isPodReady({ status }) && !isStopped;
       if (isReady === sandboxes.ready.has(uid)) return;
       if (isReady) sandboxes.ready.add(uid);
       else sandboxes.ready.delete(uid);

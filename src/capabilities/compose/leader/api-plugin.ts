@@ -1,4 +1,5 @@
 /** The additions of this capability to the API server. */
+import { containerOrderAnnotation } from "../../../api/rules/container-order.ts";
 import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { networkRequest } from "../contract/networks.ts";
 import { containerWaitsFeature } from "./container-waits-feature.ts";
@@ -9,6 +10,12 @@ export const composeApiPlugin: ApiPlugin = {
   features: [
     containerWaitsFeature,
     ...fleetFilesFeatures,
+    {
+      name: "stops and restarts of Compose services",
+      needs: "PerBoardClaims",
+      onOlderBoards: "the containers run on there",
+      isUsedBy: (object) => (containerOrderAnnotation.read(object).value?.action ?? "start") !== "start",
+    },
     {
       name: "services in the network of another project's container",
       needs: "ComposeForeignNetworks",

@@ -10,6 +10,7 @@ import { imageVolumesController } from "./image-volumes/reconcile.ts";
 import { lifecycleController, withLifecycle } from "./lifecycle.ts";
 import { withClaimsInsteadOfFolders } from "./per-board-claims/plan.ts";
 import { perBoardClaimsController } from "./per-board-claims/reconcile.ts";
+import { restartsController } from "./restarts.ts";
 import { startsAfterPlugin } from "./starts-after.ts";
 import { composeUpdateOrder } from "./update-order.ts";
 
@@ -25,6 +26,7 @@ export function composeLeader(context: ControllerContext): ControllerExtension &
       imageVolumesController(context, services),
       perBoardClaimsController(context, services),
       lifecycleController(context, services),
+      restartsController(context, services),
     ],
     hooks: {
       updateOrder: composeUpdateOrder(context),

@@ -1,10 +1,13 @@
 /** Delays scheduling a pod until other pods reach a given state, like `depends_on` in a Compose file. */
 
+import { lacksFeature } from "../../../api/declared-features.ts";
+import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { stoppedByOrder } from "../../../api/kinds/pod-disruption.ts";
 import { isTerminating } from "../../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
 import { hasStopOrder } from "../../../api/rules/container-order.ts";
+import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { watch } from "../../../client/define-controller.ts";
 import { objectKey } from "../../../client/object-cache.ts";
@@ -27,8 +30,13 @@ export function startsAfterPlugin({ informers }: ControllerContext, mayWait = is
   const podsByApp = pods.cache.indexBy(appKeys);
   const waitingByApp = pods.cache.indexBy((pod) => (mayWait(pod) ? dependencyKeys(pod) : []));
   const dependentPodKeys = (pod: Pod) => appKeys(pod).flatMap((app) => waitingByApp.get(app).map(objectKey));
+  const nodes = informers.for(nodeResource).cache;
+  function boardWaits(pod: Pod): boolean {
+    const node = nodes.get(boardOfPod(pod) ?? "");
+    return node === undefined || !lacksFeature(node, "PerBoardClaims");
+  }
   return {
-    whyWaits: (pod) => describeUnmetDependency(pod, (app) => podsByApp.get(app)),
+    whyWaits: (pod) => describeUnmetDependency(pod, (app) => podsByApp.get(app), boardWaits(pod)),
     watches: [
       watch(pods, ({ type, object }) =>
         type === "deleted" || object.spec.nodeName !== undefined ? dependentPodKeys(object) : [],
@@ -46,20 +54,20 @@ interface Dependency {
   readonly key: string;
 }
 
-/** Leaves out the services for which the pod's board waits itself. */
-function parseDependencies(pod: Pod): readonly Dependency[] {
+/** With `boardWaits`, leaves out the services for which the pod's board waits itself. A board of 0.9.0 does not. */
+function parseDependencies(pod: Pod, boardWaits: boolean): readonly Dependency[] {
   const { metadata } = pod;
   return annotationItems(metadata, startsAfterAnnotation).flatMap((item) => {
     const [name = "", state = "started"] = item.split("=");
     const [app, container] = name.split("/");
-    if (readAwaitedSiblings(pod).some((sibling) => sibling.app === app)) return [];
+    if (boardWaits && readAwaitedSiblings(pod).some((sibling) => sibling.app === app)) return [];
     return { name, state, container, key: `${metadata.namespace}/${app}` };
   });
 }
 
 /** `<namespace>/<name>` of the applications that the pod waits for. */
 function dependencyKeys(pod: Pod): readonly string[] {
-  return parseDependencies(pod).map(({ key }) => key);
+  return parseDependencies(pod, false).map(({ key }) => key);
 }
 
 /** `<namespace>/<name>` of the pod's own application. */
@@ -69,8 +77,12 @@ function appKeys({ metadata }: Pod): readonly string[] {
 }
 
 /** Returns a message about the first unmet dependency, or undefined if all are met. */
-export function describeUnmetDependency(pod: Pod, podsOfApp: (key: string) => readonly Pod[]): string | undefined {
-  for (const dependency of parseDependencies(pod)) {
+export function describeUnmetDependency(
+  pod: Pod,
+  podsOfApp: (key: string) => readonly Pod[],
+  boardWaits = true,
+): string | undefined {
+  for (const dependency of parseDependencies(pod, boardWaits)) {
     const { name, state, key } = dependency;
     if (!dependencyStates.some((known) => known === state))
       return `${startsAfterAnnotation} has the state ${toOneLine(state, 40)}: write started, healthy or completed.`;
@@ -79,8 +91,10 @@ export function describeUnmetDependency(pod: Pod, podsOfApp: (key: string) => re
     // Only the newest pod counts as completed, because an older one may have run another version.
     if ((state === "completed" ? latest : pods).some((other) => hasState(other, dependency))) continue;
     const failed = latest.find((other) => hasFailed(other, dependency));
-    if (failed !== undefined && lifecycleAnnotation.read(pod).value?.optional?.includes(name)) continue;
+    const isStopped = latest.some(hasStopOrder);
+    if ((failed !== undefined || isStopped) && lifecycleAnnotation.read(pod).value?.optional?.includes(name)) continue;
     const waiting = `waiting until ${describeState(toOneLine(name, 127), state)} (${startsAfterAnnotation}).`;
+    if (isStopped) return `${waiting} It is stopped: start it with \`bramble compose start\`.`;
     if (failed === undefined) return waiting;
     return `${waiting} Its pod ${failed.metadata.name} has failed: read its log, remove the cause, and apply the file again.`;
   }

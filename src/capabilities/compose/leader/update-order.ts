@@ -8,6 +8,7 @@ import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import { isPodActive } from "../../../api/kinds/pod-state.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { hasStopOrder } from "../../../api/rules/container-order.ts";
 import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
 import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
 import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
@@ -68,6 +69,10 @@ export function composeUpdateOrder({ informers, clock }: ControllerContext): Upd
       const version = readBoardPins(set).get(board)?.version ?? templateHash(set);
       const pod = byBoard.get(board)?.find((each) => versionOfPod(each) === version);
       if (pod !== undefined && hasState(pod, sibling)) return undefined;
+      if (hasStopOrder(set)) {
+        const message = `it depends on ${name}, which is stopped: start it with \`bramble compose start\``;
+        return sibling.isOptional ? undefined : { reason: "Dependency", message };
+      }
       const hindrance = hindrances.get(board);
       if (hindrance === undefined && (pod === undefined || !hasFailed(pod, sibling)))
         return {

@@ -1,10 +1,12 @@
 /** A DaemonSet's saved last good pod, and the fallback pod ("stand-in") that the board makes from it. Pure. */
+
 import { z } from "zod";
 import type { BoardSlice } from "../../../agent/desired-state.ts";
 import { type SliceView, viewSlice } from "../../../agent/slice/slice-view.ts";
 import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { nextVersionAnnotation, referencesOf } from "../../../api/pod-references.ts";
+import { containerOrderAnnotation } from "../../../api/rules/container-order.ts";
 import { selectsPod } from "../../../api/rules/network-policy/pod-isolation.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
@@ -33,7 +35,12 @@ export function owningDaemonSetKey(pod: Pod): string | undefined {
 /** Strips the fields that change while the pod runs, and those that depend on the fleet. */
 export function stripPodForSaving({ apiVersion, kind, metadata, spec }: Pod): Pod {
   const { name, namespace, uid, labels, ownerReferences, creationTimestamp } = metadata;
-  const { [nextVersionAnnotation]: _next, [trialAnnotation]: _trial, ...annotations } = metadata.annotations ?? {};
+  const {
+    [nextVersionAnnotation]: _next,
+    [trialAnnotation]: _trial,
+    [containerOrderAnnotation.key]: _order,
+    ...annotations
+  } = metadata.annotations ?? {};
   const { ephemeralContainers: _ephemeral, readinessGates: _gates, ...rest } = spec;
   // Replace each ephemeral volume with an emptyDir, because its claim is deleted with the pod.
   const volumes = spec.volumes?.map((volume) => (volume.ephemeral ? { name: volume.name, emptyDir: {} } : volume));

@@ -75,7 +75,10 @@ export function createRolloutGates(
     limits.closedFor(nodes.cache.get(spec.nodeName ?? "")) !== undefined;
 
   /** Returns the rules for updating a DaemonSet. They apply even without a policy, as boards always prefetch images. */
-  function daemonSetGate(set: DaemonSet, owned: readonly Pod[]): Omit<DaemonSetGate, "findBusyPods"> | "pending" {
+  function daemonSetGate(
+    set: DaemonSet,
+    owned: readonly Pod[],
+  ): Omit<DaemonSetGate, "findBusyPods" | "leavesRollout"> | "pending" {
     const current = templateHash(set);
     const limits = rollouts.limitsFor(set, () => current);
     if (limits === "pending") return limits;

@@ -5,13 +5,20 @@ import type { ContainerVerdicts } from "../../../../agent/pod/plan.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
 import type { PodStatus } from "../../../../api/kinds/pod-status.ts";
+import { hasStopOrder } from "../../../../api/rules/container-order.ts";
 import { failureReasons } from "../../../../api/rules/pod-health.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { appNameLabel } from "../../contract/annotations.ts";
 import type { AwaitedSibling } from "../../contract/lifecycle.ts";
 import type { LifecycleView } from "./plan.ts";
-import { describeProgress, type Progress, planSiblingWaits, type Standing } from "./plan-sibling-waits.ts";
+import {
+  describeProgress,
+  type Progress,
+  planSiblingWaits,
+  type Siblings,
+  type Standing,
+} from "./plan-sibling-waits.ts";
 
 /** How long a container waits for the pod of an optional service. The pods of one apply arrive one by one. */
 const arrivalMs = 15_000;
@@ -40,8 +47,16 @@ export class BoardSiblings {
       this.#progress.set(uid, progress);
       this.wakeWaiting();
     }
+    if (hasStopOrder(pod)) {
+      this.#endWait(uid);
+      return new Map();
+    }
+    const siblings: Siblings = {
+      findStanding: (sibling) => this.#findStanding(pod, sibling),
+      findScript: (sibling) => this.#findScript(pod, sibling),
+    };
     const mayArrive = this.#waits.get(uid)?.mayArrive ?? true;
-    const verdicts = planSiblingWaits(view, (sibling) => this.#findStanding(pod, sibling), mayArrive);
+    const verdicts = planSiblingWaits(view, siblings, mayArrive);
     if (verdicts.size > 0) this.#beginWait(uid);
     else if (Object.values(progress).every(({ started }) => started === "reached")) this.#endWait(uid);
     return verdicts;
@@ -78,19 +93,32 @@ export class BoardSiblings {
     for (const uid of this.#waits.keys()) this.#host.wake(uid);
   }
 
-  #findStanding({ metadata: { namespace } }: Pod, { app, container, state }: AwaitedSibling): Standing {
-    const pods = Array.from(this.#host.context.slice().pods.values()).filter(
+  #listPods({ metadata: { namespace } }: Pod, app: string): readonly Pod[] {
+    return Array.from(this.#host.context.slice().pods.values()).filter(
       ({ metadata }) => metadata.namespace === namespace && metadata.labels?.[appNameLabel] === app,
     );
-    const standings = pods.map((pod): Standing => {
+  }
+
+  #findScript(waiting: Pod, { app, container, state }: AwaitedSibling): Pod | undefined {
+    const hasCompleted = ({ metadata: { uid = "" } }: Pod) =>
+      ownValue(this.#progress.get(uid), container)?.completed === "reached";
+    return this.#listPods(waiting, app).find(
+      (pod) => !isTerminating(pod) && (state === "completed" || hasCompleted(pod)),
+    );
+  }
+
+  #findStanding(waiting: Pod, { app, container, state }: AwaitedSibling): Standing {
+    const standings = this.#listPods(waiting, app).map((pod): Standing => {
       const { uid = "" } = pod.metadata;
       // Without a link, a pod that has ended stays in the slice.
       if (isTerminating(pod)) return this.#host.isOnBoard(uid) ? "pending" : "absent";
       if (isPodFinished(pod)) return "failed";
-      const standing = ownValue(this.#progress.get(uid), container)?.[state] ?? "pending";
+      const progress = ownValue(this.#progress.get(uid), container);
+      if (hasStopOrder(pod) && progress !== undefined && progress.completed !== "reached") return "stopped";
+      const standing = progress?.[state] ?? "pending";
       return standing === "pending" && this.#unstartable.has(uid) ? "failed" : standing;
     });
-    return (["reached", "pending", "failed"] as const).find((each) => standings.includes(each)) ?? "absent";
+    return (["reached", "pending", "stopped", "failed"] as const).find((each) => standings.includes(each)) ?? "absent";
   }
 
   #beginWait(uid: string): void {

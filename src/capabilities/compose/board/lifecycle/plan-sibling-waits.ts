@@ -2,6 +2,7 @@
 
 import { findLatestContainer } from "../../../../agent/pod/observed-pod.ts";
 import { type ContainerVerdict, type ContainerVerdicts, liveSandbox } from "../../../../agent/pod/plan.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
 import { dependencyWaitReason } from "../../../../api/rules/pod-health.ts";
 import { annotationItems, startsAfterAnnotation } from "../../contract/annotations.ts";
 import {
@@ -9,14 +10,21 @@ import {
   type DependencyState,
   describeState,
   findContainerLifecycle,
+  lifecycleAnnotation,
   listAwaitedSiblings,
 } from "../../contract/lifecycle.ts";
 import { findFinalExitCode, type LifecycleView } from "./plan.ts";
 
 /** For each state, whether a container has it, may still reach it, or has failed to. */
 export type Progress = Readonly<Record<DependencyState, "reached" | "pending" | "failed">>;
-/** `absent`: the board has no pod of the service. */
-export type Standing = Progress[DependencyState] | "absent";
+/** `absent`: the board has no pod of the service. `stopped`: a user has stopped it. */
+export type Standing = Progress[DependencyState] | "absent" | "stopped";
+
+export interface Siblings {
+  findStanding(sibling: AwaitedSibling): Standing;
+  /** The sibling's pod, if its container has completed, or is awaited for that. */
+  findScript(sibling: AwaitedSibling): Pod | undefined;
+}
 
 export function describeProgress(view: LifecycleView, name: string): Progress {
   const latest = findLatestContainer(view.observed, "app", name);
@@ -33,36 +41,44 @@ export function describeProgress(view: LifecycleView, name: string): Progress {
   };
 }
 
-/** A boot, and a restart of the engine, give a pod another sandbox. A crash does not. A run that a user has stopped does not count. */
-function hasRunInSandbox({ observed }: LifecycleView, name: string): boolean {
+/** A boot, and a restart of the engine, give a pod another sandbox. A crash does not. A run that a user has stopped, or wants repeated, does not count. */
+function hasRunInSandbox({ observed, due }: LifecycleView, name: string): boolean {
   const latest = findLatestContainer(observed, "app", name);
-  if (latest === undefined || latest.wasStopped === true) return false;
+  if (latest === undefined || latest.wasStopped === true || due.some(({ id }) => id === latest.id)) return false;
   return latest.state !== "created" && latest.sandboxId === liveSandbox(observed)?.id;
 }
 
-/**
- * As with Docker, a container that has crashed starts again without waiting. `mayArrive`: an absent service's pod may
- * still be on its way to the board.
- */
-export function planSiblingWaits(
-  view: LifecycleView,
-  findStanding: (sibling: AwaitedSibling) => Standing,
-  mayArrive: boolean,
-): ContainerVerdicts {
+/** A script does not run again at a boot, so it passes its own waits on. */
+function listWaits(pod: Pod, name: string, siblings: Siblings, path: readonly Pod[] = []): AwaitedSibling[] {
   // During an update, an old pod gets the new annotation, which may name services that it has never needed.
-  const needed = annotationItems(view.pod.metadata, startsAfterAnnotation).map((item) => item.split(/[/=]/)[0]);
+  const needed = annotationItems(pod.metadata, startsAfterAnnotation).map((item) => item.split(/[/=]/)[0]);
+  const own = listAwaitedSiblings(findContainerLifecycle(lifecycleAnnotation.read(pod).value, name));
+  return own
+    .filter(({ app }) => needed.includes(app))
+    .flatMap((sibling) => {
+      const script = siblings.findScript(sibling);
+      if (script === undefined || path.includes(script)) return sibling;
+      const passed = listWaits(script, sibling.container, siblings, [...path, script]);
+      return [sibling, ...passed.map((each) => ({ ...each, isOptional: each.isOptional || sibling.isOptional }))];
+    });
+}
+
+/**
+ * As with Docker, a container that has crashed starts again without waiting. `mayArrive`: an absent service's pod, or
+ * the order that starts a stopped one, may still be on its way to the board.
+ */
+export function planSiblingWaits(view: LifecycleView, siblings: Siblings, mayArrive: boolean): ContainerVerdicts {
   const verdicts = new Map<string, ContainerVerdict>();
   for (const { name } of view.pod.spec.containers) {
     if (hasRunInSandbox(view, name)) continue;
     const hasRunBefore = findLatestContainer(view.observed, "app", name)?.startedAtMs !== undefined;
-    const unmet = listAwaitedSiblings(findContainerLifecycle(view.lifecycle, name))
-      .filter(({ app }) => needed.includes(app))
-      .map((sibling) => ({ ...sibling, standing: findStanding(sibling) }))
+    const unmet = listWaits(view.pod, name, siblings)
+      .map((sibling) => ({ ...sibling, standing: siblings.findStanding(sibling) }))
       .filter(({ standing, state, isOptional }) => {
         if (standing === "reached" || standing === "pending") return standing === "pending";
         // The migration of this version has completed once. A later one that fails must not keep it down after a boot.
         if (state === "completed" && hasRunBefore) return false;
-        return !isOptional || (standing === "absent" && mayArrive);
+        return !isOptional || (standing !== "failed" && mayArrive);
       });
     const first = unmet.find(({ standing }) => standing === "failed") ?? unmet[0];
     if (first === undefined) continue;
@@ -76,5 +92,6 @@ const causes: Readonly<Record<Standing, string>> = {
   reached: "",
   pending: "",
   absent: ", but this board has no pod of it",
+  stopped: ", but it is stopped: start it with `bramble compose start`",
   failed: ", but it has failed on this board: read its log",
 };

@@ -1,7 +1,7 @@
 /** Decides which containers of a Compose service wait, stop, or stay ended. */
 
 import { z } from "zod";
-import { findLatestContainer, type ObservedPod } from "../../../../agent/pod/observed-pod.ts";
+import { findLatestContainer, type ObservedPod, type PodContainer } from "../../../../agent/pod/observed-pod.ts";
 import type { ContainerVerdict, ContainerVerdicts, ProbeResults } from "../../../../agent/pod/plan.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { dependencyWaitReason } from "../../../../api/rules/pod-health.ts";
@@ -31,6 +31,8 @@ export interface LifecycleView {
   readonly probes: ProbeResults;
   /** The last recorded end of each container, by its name. */
   readonly ends: ReadonlyMap<string, ContainerEnd>;
+  /** The runs that a user's order wants to be followed by another one. */
+  readonly due: readonly PodContainer[];
 }
 
 export function planLifecycle(view: LifecycleView): ContainerVerdicts {

@@ -86,12 +86,13 @@ export class PodLifecycle {
     const lifecycle = lifecycleAnnotation.read(pod).value;
     if (lifecycle === undefined)
       return new Map(pod.spec.containers.map(({ name }) => [name, { type: "wait", problem: unreadable }]));
-    for (const { name, id } of this.orders.listDue(observed))
-      if (needsEndRecord(pod, name) && findLatestContainer(observed, "app", name)?.id === id)
+    const due = this.orders.listDue(observed);
+    for (const { name, id, state } of due)
+      if (state === "exited" && needsEndRecord(pod, name) && findLatestContainer(observed, "app", name)?.id === id)
         await this.#ends.forgetExits(name, id);
     for (const { name } of pod.spec.containers)
       if (needsEndRecord(pod, name)) await this.#ends.recordExit(name, observed);
-    const view = { pod, lifecycle, observed, probes, ends: this.#ends.byName };
+    const view = { pod, lifecycle, observed, probes, ends: this.#ends.byName, due };
     return mergeVerdicts([planLifecycle(view), this.#siblings.judge(view)]);
   }
 

@@ -80,13 +80,15 @@ export async function waitUntilEnded(
 
 /**
  * Waits until the workloads' containers have stopped within their pods, except on boards that are away. With `before`, only
- * the runs of those pods count. Throws `UsageError` if that takes much longer than their grace periods.
+ * the runs of those pods count. Throws `UsageError` if none stops for much longer than its grace period. `dropStaying`
+ * takes out the pods that will not stop for now.
  */
 export async function waitUntilStopped(
   session: ObjectSession,
   workloads: readonly DataWorkload[],
   { timeout }: EndFlags,
   before?: readonly Pod[],
+  dropStaying = (running: readonly Pod[]) => running,
 ): Promise<void> {
   const pods = before ?? (await listPods(session, workloads));
   const away = await findUnheardBoards(session, pods);
@@ -101,16 +103,16 @@ export async function waitUntilStopped(
   const graceSeconds = timeout ?? Math.max(...left.map(({ spec }) => spec.terminationGracePeriodSeconds ?? 0));
   const timeoutError = () =>
     new UsageError(
-      `${left[0]?.metadata.name} has not stopped on ${left[0]?.spec.nodeName} yet, and the order stands: see \`bramble boards list\` for a board that is offline, or has an earlier release`,
+      `${left[0]?.metadata.name} has not stopped on ${left[0]?.spec.nodeName} yet, and the order stands: see \`bramble boards list\` for a board that is offline, or has an earlier release, and \`bramble compose ps\` for a restarted container that is not ready`,
     );
-  await poll(
-    session.io,
-    { everyMs: askEveryMs, timeoutMs: (graceSeconds + marginSeconds) * 1_000, timeoutError },
-    async () => {
-      left = (await listPods(session, workloads)).filter(isLeft);
-      return left.length === 0;
-    },
-  );
+  const polling = { everyMs: askEveryMs, timeoutMs: (graceSeconds + marginSeconds) * 1_000, timeoutError };
+  while (left.length > 0) {
+    const count = left.length;
+    await poll(session.io, polling, async () => {
+      left = dropStaying((await listPods(session, workloads)).filter(isLeft));
+      return left.length < count;
+    });
+  }
 }
 
 /** Identifies the present run of each running container. */

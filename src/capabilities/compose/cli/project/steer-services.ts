@@ -23,10 +23,11 @@ import { type LeftBehind, summarizeLeftBehind } from "../../../rollouts/contract
 import { annotationItems } from "../../contract/annotations.ts";
 import { fetchLiveObjects } from "../../contract/apply/live-objects.ts";
 import { repeatFailedRuns } from "../../contract/apply/run-again.ts";
-import { restartsWithAnnotation } from "../../contract/lifecycle.ts";
+import { describeState, restartsWithAnnotation } from "../../contract/lifecycle.ts";
 import { stopWorkload, takesContainerOrders } from "../../contract/stop-service.ts";
 import { type DataWorkload, isActive, parseWorkloads, readMainService } from "../../contract/workload-data.ts";
 import type { ComposeActions } from "../compose-options.ts";
+import { listDependencies, withStoppedDependencies } from "./dependencies.ts";
 import { type EndFlags, listPodsToEnd, waitUntilEnded, waitUntilStopped } from "./end-pods.ts";
 import {
   chooseWorkloads,
@@ -78,10 +79,15 @@ export async function startServices(
   actions: ComposeActions,
 ): Promise<void> {
   const project = await findProject(session, flags, actions);
-  const chosen = chooseWorkloads(project, flags.names);
+  const named = chooseWorkloads(project, flags.names);
+  const chosen = withStoppedDependencies(named, parseWorkloads(project.objects));
   const lasting = chosen.map(({ object }) => object).filter(({ kind }) => kind !== "Job");
   await repeatFailedRuns(session, project.namespace, lasting, false);
-  for (const workload of chosen) if (!isActive(workload)) await startService(session, workload, flags.names.length > 0);
+  // After an apply, a pod stays stopped until it is replaced, which may never happen.
+  const held = (await listPods(session, chosen)).filter((pod) => isPodActive(pod) && hasStopOrder(pod));
+  for (const workload of chosen)
+    if (!isActive(workload) || held.some((pod) => isPodOf(pod, workload)))
+      await startService(session, workload, flags.names.length > 0 && named.includes(workload));
   await waitUntilReady(session, chosen, flags);
 }
 
@@ -106,8 +112,10 @@ export async function restartServices(
   const order = { action: "restart", graceSeconds: flags.timeout } as const;
   for (const { object } of lasting) await orderContainers(session.request, object, order);
   await restartWorkloads(session, [...chosen.difference(new Set(lasting))], flags);
-  await waitUntilStopped(session, lasting, flags, before);
+  const staying = new StayingPods();
+  await waitUntilStopped(session, lasting, flags, before, (running) => staying.drop(running, lasting));
   for (const workload of lasting) printOutcome(session, workload, "restarted");
+  staying.warn(session);
 }
 
 /** Replaces the pods of the workloads that run, and starts the others. */
@@ -122,19 +130,35 @@ export async function restartWorkloads(
     if (!isActive(workload)) await startService(session, workload, flags.names.length > 0);
     else await restartWorkload(session.request, workload.object, session.io.nowMs());
   }
-  const staying = new Map<string, LeftBehind[]>();
-  await waitUntilEnded(session, active, pods, flags, async (running) => {
-    const live = await fetchWorkloads(session, active);
-    return running.filter((pod) => {
-      const workload = live.find((each) => isPodOf(pod, each));
-      const obstacle = workload && findRestartObstacle(workload, pod);
-      if (workload === undefined || obstacle === undefined) return true;
-      staying.set(workload.service, [...(staying.get(workload.service) ?? []), obstacle]);
-      return false;
-    });
-  });
+  const staying = new StayingPods();
+  await waitUntilEnded(session, active, pods, flags, async (running) =>
+    staying.drop(running, await fetchWorkloads(session, active)),
+  );
   for (const workload of active) printOutcome(session, workload, "restarted");
-  for (const [service, boards] of staying) warnOfRemainingBoards(session, `${service} has not restarted`, boards);
+  staying.warn(session);
+}
+
+/** Collects the pods that a restart leaves running for now. */
+class StayingPods {
+  /** By service, and then by pod name. */
+  readonly #obstacles = new Map<string, Map<string, LeftBehind>>();
+
+  /** Returns the pods that will end. */
+  drop(running: readonly Pod[], workloads: readonly DataWorkload[]): readonly Pod[] {
+    return running.filter((pod) => {
+      const workload = workloads.find((each) => isPodOf(pod, each));
+      if (workload === undefined) return true;
+      const known = this.#obstacles.get(workload.service) ?? new Map<string, LeftBehind>();
+      const obstacle = findRestartObstacle(workload, pod);
+      if (obstacle !== undefined) this.#obstacles.set(workload.service, known.set(pod.metadata.name, obstacle));
+      return !known.has(pod.metadata.name);
+    });
+  }
+
+  warn(session: ObjectSession): void {
+    for (const [service, boards] of this.#obstacles)
+      warnOfRemainingBoards(session, `${service} has not restarted`, [...boards.values()]);
+  }
 }
 
 function warnOfRemainingBoards({ io }: ObjectSession, subject: string, boards: readonly LeftBehind[]): void {
@@ -148,8 +172,11 @@ export async function fetchWorkloads(session: ObjectSession, workloads: readonly
 
 /** Starts a workload that is stopped or has ended. One that has completed, or has no replicas, must be named for that. */
 async function startService(session: ObjectSession, workload: DataWorkload, isNamed: boolean): Promise<void> {
-  const reason = isNamed ? undefined : findReasonToRest(workload.object);
-  if (reason === undefined) await startWorkload(session.request, workload.object);
+  const { object } = workload;
+  const hasPods = isActive(workload) || hasStopOrder(object);
+  const reason = isNamed || hasPods ? undefined : findReasonToRest(object);
+  if (hasPods) await orderContainers(session.request, object, { action: "start", ...(isNamed && { repeats: true }) });
+  else if (reason === undefined) await startWorkload(session.request, object);
   printOutcome(session, workload, reason === undefined ? "started" : `${reason}: name it to start it`);
 }
 
@@ -173,8 +200,9 @@ export async function waitUntilReady(
   const remaining = await poll(io, polling, async (isLate) => {
     const live = await fetchWorkloads(session, workloads);
     for (const workload of live) requireNoFailure(workload, earlierUndos);
-    const starting = [...(await readStartingServices(session, live)), ...(await readStoppedServices(session, live))];
-    for (const line of await listWaitsForPerson(session, live)) {
+    const stopped = await readStoppedServices(session, live);
+    const starting = [...(await readStartingServices(session, live)), ...stopped];
+    for (const line of [...(await listWaitsForPerson(session, live)), ...stopped.flatMap(({ waits }) => waits)]) {
       if (!said.has(line)) io.err(line);
       said.add(line);
     }
@@ -232,7 +260,12 @@ async function readStoppedServices(session: ObjectSession, live: readonly DataWo
   const awaited = stopped.filter(({ spec }) => !away.includes(spec.nodeName ?? ""));
   return ordered
     .filter((workload) => awaited.some((pod) => isPodOf(pod, workload)))
-    .map(({ service }) => ({ service, excused: [], restIsDone: false }));
+    .map((workload) => ({ service: workload.service, excused: [], restIsDone: false, waits: describeWaits(workload) }));
+}
+
+function describeWaits(workload: DataWorkload): readonly string[] {
+  const states = listDependencies(workload).map(({ app, state }) => describeState(app, state));
+  return states.length === 0 ? [] : [`Waiting for ${workload.service}: it starts once ${states.join(", and ")}\n`];
 }
 
 function serviceFailedError(workload: DataWorkload): UsageError {

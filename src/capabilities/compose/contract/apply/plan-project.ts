@@ -2,7 +2,7 @@
 
 import { ApiError } from "../../../../api/api-error.ts";
 import { applyManager } from "../../../../api/requests/apply-object.ts";
-import { setStopped } from "../../../../api/requests/steer-workload.ts";
+import { orderContainers, setStopped } from "../../../../api/requests/steer-workload.ts";
 import { hasStopOrder } from "../../../../api/rules/container-order.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { readWorkloadState } from "../../../../api/rules/workload-state.ts";
@@ -125,8 +125,10 @@ async function startStoppedWorkloads(
   for (const workload of workloads) {
     const { kind, metadata } = workload;
     const isApplied = objects.some((each) => each.kind === kind && each.metadata.name === metadata.name);
-    const isStopped = kind === "Deployment" ? hasStopOrder(workload) : readWorkloadState(workload) === "stopped";
-    if (isApplied && isStopped) await setStopped(session.request, workload, false);
+    if (!isApplied || readWorkloadState(workload) !== "stopped") continue;
+    if (hasStopOrder(workload))
+      await orderContainers(session.request, workload, { action: "start", followsApply: true });
+    else if (kind !== "Deployment") await setStopped(session.request, workload, false);
   }
 }
 

@@ -1,7 +1,9 @@
 /** Asks one pod's container again and again while an update waits for it, and decides when its turn may stop it. */
+
 import { join } from "node:path";
 import type { ExtensionHost } from "../../../../agent/extension.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
+import { containerOrderAnnotation } from "../../../../api/rules/container-order.ts";
 import { lifetimes } from "../../../../lib/lifetimes.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { isBeingStopped, isRefusal, type StopAnswer, stopRequest } from "../../contract/busy/stop-request.ts";
@@ -40,7 +42,7 @@ export class AskedPod {
     if (isBeingStopped(pod) && openTurn(pod) === undefined) this.#isReleased = true;
     this.#pod = this.#isReleased || stopRequest.read(pod).value === undefined ? undefined : pod;
     if (this.#pod === undefined) {
-      if (before !== undefined) this.#withdraw();
+      if (before !== undefined) this.#withdraw(readOrder(before) !== readOrder(pod));
     } else if (before === undefined || openTurn(before) !== openTurn(pod)) this.#enqueue(() => this.#ask());
   }
 
@@ -78,8 +80,11 @@ export class AskedPod {
     this.#later(Math.min(askEveryMs, leftMs), () => this.#ask());
   }
 
-  /** The wait of a container that is still busy counts on, because a newer version withdraws the request for a moment. */
-  #withdraw(): void {
+  /**
+   * The wait of a container that is still busy counts on, because a newer version withdraws the request for a moment.
+   * `hasOrder`: the container is stopped within its pod, so the next wait has the whole limit.
+   */
+  #withdraw(hasOrder: boolean): void {
     const wasBusy = isRefusal(this.#answer) || this.#answer?.reason === "LimitReached";
     this.#answer = undefined;
     this.#cancelTimer();
@@ -87,7 +92,7 @@ export class AskedPod {
     const reset = async () => this.#record?.reset();
     this.#enqueue(async () => {
       this.#record?.pause();
-      if (!wasBusy) await reset();
+      if (!wasBusy || hasOrder) await reset();
       else if (!this.#isReleased) this.#later(lifetimes.notNow.rememberedMs, reset);
     });
   }
@@ -100,6 +105,10 @@ export class AskedPod {
   #enqueue(step: () => Promise<void>): void {
     this.#work = this.#work.then(step).catch(this.#host.board.onError);
   }
+}
+
+function readOrder({ metadata }: Pod): string | undefined {
+  return metadata.annotations?.[containerOrderAnnotation.key];
 }
 
 /** The turn in which an update has begun to stop the pod; undefined if the pod stays, or is stopped by something else. */

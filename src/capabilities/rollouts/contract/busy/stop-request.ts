@@ -11,8 +11,8 @@ import { isStoppedForValues } from "../../../../api/rules/changed-values.ts";
 import { mayStopCondition, stopRequestAnnotation } from "./annotations.ts";
 
 const requestSchema = z.object({
-  /** What has changed. Each has its own controller, which withdraws only its own requests. */
-  cause: z.enum(["template", "values"]),
+  /** What has changed, or `restart` for `compose restart`. Each has its own controller, which withdraws only its own requests. */
+  cause: z.enum(["template", "values", "restart"]),
   /** Counts the leader's attempts to stop the pod. Absent before the first, so that other deletions are not delayed. */
   turn: z.number().optional(),
   /** Whether a "not now" ends the turn, so that the pod must wait for another. */

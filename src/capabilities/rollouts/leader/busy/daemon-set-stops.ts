@@ -9,7 +9,7 @@ import { explainBusyPod, hasPassedTurn, withoutStop } from "../../contract/busy/
 import { type BusyPods, isInQuestion } from "./busy-pods.ts";
 
 export function withStopQuestions(
-  gate: Omit<DaemonSetGate, "findBusyPods">,
+  gate: Omit<DaemonSetGate, "findBusyPods" | "leavesRollout">,
   set: DaemonSet,
   busyPods: BusyPods,
   nodeOf: (pod: Pod) => Node | undefined,
@@ -36,6 +36,9 @@ export function withStopQuestions(
     ...gate,
     pods: gate.pods.map(asPlanned),
     passesTurn: (board) => gate.passesTurn(board) || board.live.some(holds),
+    leavesRollout: (node) =>
+      gate.pinnedVersionOf?.(node) !== undefined ||
+      gate.pods.some((pod) => pod.spec.nodeName === node.metadata.name && busyPods.isUndone(set, pod)),
     async findBusyPods({ boards, remove }, signal) {
       if (!gate.pods.some(isInQuestion)) return new Set();
       const byName = new Map(boards.map((board) => [board.name, board]));

@@ -62,7 +62,7 @@ function chooseRequest(pod: Pod, facts: StopFacts, staying: ReadonlySet<Pod>): S
   const isDue = facts.isDue(pod);
   // Its board would stop such a pod as soon as the request is gone, whatever the budget.
   if (hasPassedTurn(pod) && !isDue) return facts.isWaiting(pod) ? present : undefined;
-  if (!facts.isAsked(pod)) return undefined;
+  if (!facts.isAsked(pod)) return present?.cause === "restart" ? present : undefined;
   const hasTurn = isDue && !staying.has(pod) && facts.isChosen(pod, staying);
   if (isBeingStopped(pod))
     return present && hasTurn && hasPassedTurn(pod) ? { ...present, turn: (present.turn ?? 0) + 1 } : present;

@@ -9,6 +9,7 @@ import { nodeResource } from "../../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import type { Resource } from "../../../../api/resource.ts";
+import { hasStopOrder } from "../../../../api/rules/container-order.ts";
 import { affectsPlacement } from "../../../../api/rules/daemon-set/placement.ts";
 import { podOwner } from "../../../../api/rules/pod-owner.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
@@ -112,6 +113,11 @@ function rolloutController<T extends Workload>(
     if (workload === undefined || workload.metadata.deletionTimestamp !== undefined || !isUnderRollout(workload)) {
       judges.delete(key);
       return workload !== undefined && !needsRolloutState(workload) ? deleteRolloutState(workload, signal) : done;
+    }
+    // A stopped pod is Ready, but proves nothing. The times of the stage begin again after the start.
+    if (hasStopOrder(workload)) {
+      judges.delete(key);
+      return done;
     }
     const judge = judges.get(key) ?? new RolloutJudge();
     judges.set(key, judge);

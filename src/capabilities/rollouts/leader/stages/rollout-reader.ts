@@ -3,6 +3,7 @@
 import type { LabelSelector } from "../../../../api/meta/label-selector.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
+import { hasStopOrder } from "../../../../api/rules/container-order.ts";
 import { controllerKey, type Watch, watch } from "../../../../client/define-controller.ts";
 import type { Informer } from "../../../../client/informer.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
@@ -27,11 +28,12 @@ export class RolloutReader {
     this.#context = context;
   }
 
-  /** Returns the rollout's limits, if any. `pending`: the RolloutState is outdated, so no pod may change yet. */
+  /** Returns the rollout's limits, if any. `pending`: no pod may change, as the RolloutState is outdated or a stop holds it. */
   limitsFor(workload: Workload, version: () => string): TimedLimits | "pending" | undefined {
     if (!isUnderRollout(workload)) return undefined;
     const status = this.findState(workload)?.status;
     if (status?.version !== version()) return "pending";
+    if (hasStopOrder(workload) && (status.good ?? status.version) !== status.version) return "pending";
     const terms = this.settingsFor(workload);
     return { ...buildRolloutLimits(status, terms), closedFor: this.hoursCheckFor(terms) };
   }
