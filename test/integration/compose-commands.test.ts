@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ApiTransport } from "../../src/api/exchange.ts";
 import { podResource, podStatusText } from "../../src/api/kinds/pod.ts";
 import { isPodReady } from "../../src/api/kinds/pod-state.ts";
+import { hasStopOrder } from "../../src/api/rules/container-order.ts";
 import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
 import { convertProject } from "../../src/capabilities/compose/contract/convert/convert-project.ts";
 import {
@@ -91,10 +92,20 @@ it("starts a stopped service only after the one that it depends on", async () =>
   await run(`-f ${home} up --wait-timeout 15`);
   await run("-p shop stop");
   await fleet.pass(1_000);
-  await run("-p shop start web");
-  await fleet.pass(2_000);
-  expect(await run("-p shop ps --services")).toBe("");
-  await run("-p shop start My_DB");
+  for (const board of fleet.boards.values()) board.statusOf = () => ({ phase: "Pending" });
+  const { out, err } = await compose("-p shop start web --wait-timeout 3");
+  expect(out).toBe("my-db started\nweb started\n");
+  expect(err).toContain("Waiting for web: it starts once my-db has started\n");
+  expect(
+    (await listPods())
+      .filter(hasStopOrder)
+      .map(({ spec }) => spec.containers[0]?.name)
+      .sort(),
+  ).toEqual(["probe", "web", "web"]);
+  for (const board of fleet.boards.values()) {
+    board.statusOf = () => undefined;
+    board.reportPods();
+  }
   await fleet.pass(2_000);
   expect(await run("-p shop ps --services")).toBe("my-db\nweb\n");
 });

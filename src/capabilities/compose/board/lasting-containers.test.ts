@@ -165,7 +165,7 @@ describe("a container that cannot be started again", () => {
     expect([id, undefined]).not.toContain(findRunning());
   });
 
-  it("does not start with variables that have changed", async () => {
+  it.each([false, true])("does not start with variables that have changed; created by 0.9.0: %s", async (isOld) => {
     const putValue = (value: string) =>
       bench.board.voter.put({
         apiVersion: "v1",
@@ -176,8 +176,9 @@ describe("a container that cannot be started again", () => {
     putValue("1");
     const { metadata, spec } = convertToPod("services: {a: {image: plain}}");
     spec.containers[0].envFrom = [{ configMapRef: { name: "values" } }];
-    bench.board.voter.put(podObject("pod", spec, metadata));
+    bench.board.voter.put(podObject("pod", spec, isOld ? {} : metadata));
     const id = await untilRuns(0);
+    bench.board.voter.put(podObject("pod", spec, metadata));
     putValue("2");
     await waitTenMinutes();
     bench.engine.exit(id, 1);

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { makePod } from "../../../../test/support/client/objects.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
+import { containerOrderAnnotation } from "../../../api/rules/container-order.ts";
 import { lifecycleAnnotation } from "../contract/lifecycle.ts";
 import { describeUnmetDependency } from "./starts-after.ts";
 
@@ -61,4 +62,14 @@ it.each([
 it("waits only for the named container of a shared pod", () => {
   const waiting = pod({ annotations: { "bramble.io/starts-after": "db/setup=completed" } });
   expect(describeUnmetDependency(waiting, () => [pod({}, ended(0))])).toBeUndefined();
+});
+
+it("says that a service is stopped, or goes on if it is optional", () => {
+  const stopped = pod({ annotations: containerOrderAnnotation.entry({ action: "stop", serial: "1" }) }, ready);
+  const describe = (optional: string[]) => {
+    const annotations = { "bramble.io/starts-after": "db=healthy", ...lifecycleAnnotation.entry({ optional }) };
+    return describeUnmetDependency(pod({ annotations }), () => [stopped]);
+  };
+  expect(describe([])).toContain("It is stopped");
+  expect(describe(["db"])).toBeUndefined();
 });

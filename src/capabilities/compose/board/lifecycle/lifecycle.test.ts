@@ -6,7 +6,7 @@ import { converted, convertToPod } from "../../../../../test/support/capabilitie
 import { passTime } from "../../../../../test/support/lib/pass-time.ts";
 import type { ExtensionHost } from "../../../../agent/extension.ts";
 import { label } from "../../../../agent/pod/observed-pod.ts";
-import { containerOrderAnnotation } from "../../../../api/rules/container-order.ts";
+import { type ContainerOrder, containerOrderAnnotation } from "../../../../api/rules/container-order.ts";
 import { healthyCondition } from "../../contract/lifecycle.ts";
 
 const healthCheck = {
@@ -294,6 +294,14 @@ describe("depends_on among global services", () => {
     bench.board.voter.put(podObject(name, spec.template.spec, own));
   }
 
+  function order(services: string, app: string, action: ContainerOrder["action"], more = {}): void {
+    const { metadata, spec } = converted(`services: {${services}}`).find("DaemonSet", app);
+    const given = containerOrderAnnotation.entry({ action, serial: "1", ...more });
+    bind(services, app, app, {
+      annotations: { ...spec.template.metadata.annotations, ...metadata.annotations, ...given },
+    });
+  }
+
   async function expectWait(message: string): Promise<void> {
     await passTime(bench.clock, 60_000, 5_000);
     expect(findRunning("till")).toBeUndefined();
@@ -341,22 +349,72 @@ describe("depends_on among global services", () => {
 
   it("waits again after `compose stop` and `start`", async () => {
     await startBoth();
-    const order = (action: "stop" | "start") => {
-      for (const app of ["db", "till"]) {
-        const { metadata, spec } = converted(`services: {${afterDb}}`).find("DaemonSet", app);
-        const given = containerOrderAnnotation.entry({ action, serial: "1" });
-        bind(afterDb, app, app, {
-          annotations: { ...spec.template.metadata.annotations, ...metadata.annotations, ...given },
-        });
-      }
-    };
-    order("stop");
+    for (const app of ["db", "till"]) order(afterDb, app, "stop");
     await bench.advanceUntil("both have stopped", () => !findRunning("db") && !findRunning("till"));
     isHealthy = false;
-    order("start");
+    for (const app of ["db", "till"]) order(afterDb, app, "start");
     await expectWait("waiting until db is healthy");
     isHealthy = true;
     await untilRuns("till");
+  });
+
+  it("waits after `compose stop` and `start`, if it was in its back-off", async () => {
+    await startBoth();
+    for (const _ of [1, 2]) await exit("till", 1);
+    await bench.advanceUntil(
+      "it backs off",
+      () => bench.statusOf("till")?.containerStatuses?.[0]?.state.waiting?.reason === "CrashLoopBackOff",
+    );
+    for (const app of ["db", "till"]) order(afterDb, app, "stop");
+    await bench.advanceUntil("db has stopped", () => !findRunning("db"));
+    order(afterDb, "till", "start");
+    await expectWait("waiting until db is healthy, but it is stopped: start it with `bramble compose start`");
+  });
+
+  it("does not wait for ever for an optional service that is stopped", async () => {
+    const optional = `${db}, ${till("db: {condition: service_healthy, required: false}")}`;
+    order(optional, "db", "stop");
+    bind(optional, "till");
+    await passTime(bench.clock, 20_000, 1_000);
+    await untilRuns("till");
+  });
+
+  describe("with a migration between the database and the till", () => {
+    const chain = `${db}, ${afterMigration()}`.replace(
+      "migrate: {image",
+      "migrate: {depends_on: {db: {condition: service_healthy}}, image",
+    );
+    const apps = ["till", "migrate", "db"];
+    beforeEach(async () => {
+      isHealthy = true;
+      for (const app of apps) bind(chain, app);
+      await exit("migrate", 0);
+      await untilRuns("till");
+    });
+
+    it.each([false, true])("a start waits for the database, and repeats the migration: %s", async (repeats) => {
+      for (const app of apps) order(chain, app, "stop");
+      await bench.advanceUntil("all have stopped", () => !findRunning("db") && !findRunning("till"));
+      isHealthy = false;
+      for (const app of apps) {
+        order(chain, app, "start", { repeats });
+        await passTime(bench.clock, 2_000, 500);
+      }
+      await expectWait(repeats ? "waiting until migrate has completed" : "waiting until db is healthy");
+      expect(findRunning("migrate")).toBeUndefined();
+      isHealthy = true;
+      if (repeats) await exit("migrate", 0);
+      await untilRuns("till");
+      expect(bench.statusOf("migrate")?.containerStatuses?.[0]?.restartCount).toBe(repeats ? 1 : 0);
+    });
+
+    it("a boot waits for the database", async () => {
+      isHealthy = false;
+      await restartBoard("power cut");
+      await expectWait("waiting until db is healthy");
+      isHealthy = true;
+      await untilRuns("till");
+    });
   });
 
   it("starts a crashed container again while its database is down", async () => {

@@ -6,6 +6,7 @@ import {
 } from "../../../../../test/support/capabilities/rollouts/board/rollout-bench.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
+import { containerOrderAnnotation } from "../../../../api/rules/container-order.ts";
 import { mayStopCondition } from "../../contract/busy/annotations.ts";
 import { type StopRequest, stopRequest } from "../../contract/busy/stop-request.ts";
 
@@ -71,6 +72,16 @@ it.each([
   expect(await answers("LimitReached")).toBeGreaterThan(580_000);
   put({ turn: 1 }, deleted());
   await stops();
+});
+
+it("has the whole limit again after `compose restart`", async () => {
+  put({});
+  await answers("LimitReached");
+  question = { ...question, ...containerOrderAnnotation.entry({ action: "restart", serial: "1" }) };
+  put();
+  await answers(undefined);
+  put({});
+  expect(await answers("LimitReached")).toBeGreaterThan(580_000);
 });
 
 it("counts the limit on over a withdrawn request, a power cut and a lost link", async () => {

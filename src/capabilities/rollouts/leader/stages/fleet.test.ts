@@ -12,6 +12,7 @@ import { configMapResource } from "../../../../api/kinds/config-map.ts";
 import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
 import { podResource } from "../../../../api/kinds/pod.ts";
 import type { AnyResource } from "../../../../api/resource.ts";
+import { containerOrderAnnotation } from "../../../../api/rules/container-order.ts";
 import { boardSteps } from "../../contract/board-steps.ts";
 import { rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 
@@ -385,4 +386,19 @@ describe("the boards of a DaemonSet", () => {
     await fleet.small.pass(70_000);
     expect(await revision()).toBe(before);
   });
+});
+
+it("a stop holds a rollout, because a stopped canary proves nothing", async () => {
+  fleet = await RolloutFleet.start("DaemonSet");
+  await fleet.setPolicy({ stages: [canary, rest] });
+  await fleet.create(careful);
+  await fleet.is("Complete");
+  await fleet.setImage("v2");
+  await fleet.runs(["v1", "v1", "v1", "v2"]);
+  await annotate(containerOrderAnnotation.key, containerOrderAnnotation.text({ action: "stop", serial: "1" }));
+  await fleet.small.pass(20_000);
+  expect(await fleet.images()).toEqual(["v1", "v1", "v1", "v2"]);
+  await annotate(containerOrderAnnotation.key, containerOrderAnnotation.text({ action: "start", serial: "2" }));
+  await fleet.small.pass(12_000);
+  await fleet.runs(all("v2"));
 });
