@@ -98,7 +98,7 @@ export async function waitUntilStopped(
     isPodActive(pod) &&
     !away.includes(pod.spec.nodeName ?? "") &&
     listRuns(pod).some((run) => awaited?.has(run) ?? true);
-  let left = pods.filter(isLeft);
+  let left: readonly Pod[] = pods.filter(isLeft);
   if (left.length === 0) return;
   const graceSeconds = timeout ?? Math.max(...left.map(({ spec }) => spec.terminationGracePeriodSeconds ?? 0));
   const timeoutError = () =>

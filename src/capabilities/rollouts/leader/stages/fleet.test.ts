@@ -390,15 +390,16 @@ describe("the boards of a DaemonSet", () => {
 
 it("a stop holds a rollout, because a stopped canary proves nothing", async () => {
   fleet = await RolloutFleet.start("DaemonSet");
-  await fleet.setPolicy({ stages: [canary, rest] });
+  await fleet.setPolicy({ stages: [{ ...canary, waitSeconds: 3 }, rest], deadlineSeconds: 2 });
   await fleet.create(careful);
+  await fleet.small.pass(3_000);
   await fleet.is("Complete");
   await fleet.setImage("v2");
   await fleet.runs(["v1", "v1", "v1", "v2"]);
   await annotate(containerOrderAnnotation.key, containerOrderAnnotation.text({ action: "stop", serial: "1" }));
-  await fleet.small.pass(20_000);
+  await fleet.small.pass(8_000);
   expect(await fleet.images()).toEqual(["v1", "v1", "v1", "v2"]);
   await annotate(containerOrderAnnotation.key, containerOrderAnnotation.text({ action: "start", serial: "2" }));
-  await fleet.small.pass(12_000);
+  await fleet.small.pass(3_000);
   await fleet.runs(all("v2"));
 });
