@@ -141,6 +141,24 @@ volumes: {db: , uploads: }
 }
 
 describe.concurrent("a deleted application", { timeout }, () => {
+  it("returns with each board's own data", async () => {
+    const folder = join(directory, "tills");
+    const text = "services: {db: {image: db, volumes: [rows:/rows], deploy: {mode: global}}}\nvolumes: {rows: }";
+    changeFiles(folder, { "compose.yaml": text });
+    await run(`compose -f ${folder} up --wait`);
+    const listNotes = async (): Promise<[string, string][]> =>
+      (await get("pvc -n tills")).items.map(({ metadata, spec }: Loose) => {
+        const board = metadata.labels["bramble.io/own-board"];
+        return [join(directory, board, "volumes", spec.volumeName, "note"), board];
+      });
+    for (const [path, board] of await listNotes()) writeFileSync(path, board);
+    await run("compose -p tills down -v");
+    expect(await run("volume trash restore app/tills -n tills")).not.toContain("have not answered");
+    const notes = await listNotes();
+    expect(notes).toHaveLength(3);
+    for (const [path, board] of notes) expect(readFileSync(path, "utf8")).toBe(board);
+  });
+
   it.each([
     ["shop", "delete app shop --yes --data trash"],
     ["kept", "delete app kept --yes --data keep"],

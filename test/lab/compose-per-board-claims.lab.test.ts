@@ -82,7 +82,7 @@ it("returns from the trash, also on a board that is off during `down -v` and the
   await user.bramble("compose down -v");
   await expect.poll(listClaims, soon).toBe("");
   await expect.poll(() => user.bramble("volume trash list"), soon).toMatch(/(conf\.b[12].*){2}/s);
-  await user.bramble("volume trash restore app/shop");
+  expect(await user.bramble("volume trash restore app/shop")).toContain("get their data before their pods start: b3.");
   await expect.poll(() => readVolume("b2"), soon).toBe("seed b2 b2 b2");
   await lab.start("b3");
   await expect.poll(() => readVolume("b3"), soon).toMatch(/^seed b3 b3( b3)+$/);

@@ -1,7 +1,7 @@
 /** The steps that give a claim a trashed or stray directory, for commands and for the dashboard. */
 
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
@@ -9,9 +9,18 @@ import {
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { collectionPath } from "../../../api/resource-path.ts";
 import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
-import { annotate, find, list, type RequestSession, read, requireReady } from "../../../api/typed-requests.ts";
+import {
+  annotate,
+  askEveryMs,
+  find,
+  list,
+  type RequestSession,
+  read,
+  requireReady,
+} from "../../../api/typed-requests.ts";
 import { boardLabel, holdAnnotation, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { poll } from "../../../lib/poll.ts";
 import type { Random } from "../../../lib/random.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import type { ClaimName } from "./claim-groups.ts";
@@ -128,16 +137,35 @@ export async function createClaim(
 
 const unknownOrigin: Partial<VolumeOrigin> = {};
 
-/** Like `createFromDirectory`, for a board that is offline. It carries the order out at its return, before a pod starts. */
+/** Like `createFromDirectory`, without waiting: the board obeys before a pod starts. Returns the volume's name. */
 export async function orderFromDirectory(
   session: RequestSession,
   { namespace, name }: ClaimName,
   present: PersistentVolumeClaim | undefined,
   directory: PlacedDirectory,
-): Promise<void> {
+): Promise<string> {
+  if (present !== undefined) await requireNewVolumeName(session, present);
   const claim = present ?? (await createClaim(session, namespace, name, directory));
-  await createOrderedVolume(session, claim, directory);
+  const volumeName = await createOrderedVolume(session, claim, directory);
   await annotate(session, claim, { [beginWithAnnotation]: null });
+  return volumeName;
+}
+
+const answersMsMax = 30_000;
+
+/** Waits while boards that are online owe these volumes their data. Returns the boards that still owe some. */
+export async function waitForOrderedVolumes(session: RequestSession, names: readonly string[]): Promise<string[]> {
+  if (names.length === 0) return [];
+  return poll(session.io, { everyMs: askEveryMs, timeoutMs: answersMsMax }, async (isLate) => {
+    const owed = (await list(session, persistentVolumeResource)).filter(
+      ({ metadata }) => names.includes(metadata.name) && metadata.annotations?.[beginWithAnnotation] !== undefined,
+    );
+    const boards = new Set(owed.flatMap(({ metadata }) => metadata.labels?.[boardLabel] ?? []));
+    const isAwaited = (await list(session, nodeResource)).some(
+      (node) => boards.has(node.metadata.name) && isNodeReady(node),
+    );
+    return isAwaited && !isLate() ? undefined : [...boards].sort();
+  });
 }
 
 /** Creates the claim's volume, and returns its name. It is marked as created, so it never begins empty if the board fails to fill it. */

@@ -105,12 +105,12 @@ async function explainMissingRecord(
 
 /**
  * Where a claim's data is. `back`: the claim exists, and has it. `none`: the claim never had any.
- * `away`: it is a board's own claim, and that board is offline. */
+ * `own`: it is a board's own claim, and gets its data by an order, for which no other board waits. */
 export type DataPlace =
   | { readonly type: "back" }
   | { readonly type: "none"; readonly board: string | undefined }
   | { readonly type: "trash"; readonly entry: TrashedOnBoard; readonly present: PersistentVolumeClaim | undefined }
-  | { readonly type: "away"; readonly directory: PlacedDirectory; readonly present: PersistentVolumeClaim | undefined }
+  | { readonly type: "own"; readonly directory: PlacedDirectory; readonly present: PersistentVolumeClaim | undefined }
   | { readonly type: "retained"; readonly volume: PersistentVolume }
   | { readonly type: "missing"; readonly why: string; readonly waitMs: number };
 
@@ -180,14 +180,15 @@ function locate({ metadata }: PlainObject, { namespace, volumes }: DeletedApplic
     return isFree ? { type: "retained", volume } : missing(`has its data in the retained volume ${former.name}`);
   }
   const entry = own.find(({ isCopy }) => isCopy !== true);
-  if (entry?.isOnline === true) return { type: "trash", entry, present };
   const presentVolume = volumeOfClaim(present, findVolume);
-  if (hasDataOf(presentVolume, former)) return { type: "back" };
+  if (presentVolume?.metadata.annotations?.[beginWithAnnotation] === former.name) return { type: "back" };
   const board = ownBoardOf({ metadata });
-  const directory = entry ?? (volume && describeDirectory(volume));
+  const directory = entry ?? (volume && !isOnline && former.hadDirectory ? describeDirectory(volume) : undefined);
+  if (board !== undefined && directory !== undefined && presentVolume === undefined)
+    return { type: "own", directory: { ...directory, id: former.name, board }, present };
+  if (entry?.isOnline === true) return { type: "trash", entry, present };
+  if (hasDataOf(presentVolume, former)) return { type: "back" };
   if (board !== undefined && !isOnline && !former.hadDirectory) return unused;
-  if (board !== undefined && !isOnline && directory !== undefined && presentVolume === undefined)
-    return { type: "away", directory: { ...directory, id: former.name, board }, present };
   if (entry !== undefined || (volume !== undefined && !isOnline))
     return missing(`is on ${entry?.board ?? former.board}, which is offline${hint}`);
   if (volume !== undefined) return missing(`has not reached the trash of ${former.board} yet`, deletionMsMax);
@@ -207,8 +208,7 @@ function describeDirectory(volume: PersistentVolume): Omit<LooseDirectory, "id">
 }
 
 /** Whether a person, a backup or an interrupted run of this restore has given the volume that data already. */
-function hasDataOf(volume: PersistentVolume | undefined, { name, position }: FormerVolume): boolean {
-  if (volume?.metadata.annotations?.[beginWithAnnotation] === name) return true;
+function hasDataOf(volume: PersistentVolume | undefined, { position }: FormerVolume): boolean {
   const present = volume?.status.position;
   return position !== undefined && (present?.lineage === position.lineage || isAtLeast(present, position));
 }

@@ -12,7 +12,8 @@ import { patch, type RequestSession } from "../../../../api/typed-requests.ts";
 import { selectedNodeAnnotation } from "../../../../api/volume-names.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import { findSavedClaim } from "../../../backups/contract/backup-catalogue.ts";
-import { orderFromDirectory } from "../../../volumes/contract/claim-from-directory.ts";
+import { orderFromDirectory, waitForOrderedVolumes } from "../../../volumes/contract/claim-from-directory.ts";
+import { formatRestoreCommand } from "../../../volumes/contract/restore-command.ts";
 import { prepareReturn } from "../../../volumes/contract/return-directories.ts";
 import { isBoundAnnotation } from "../../../volumes/contract/volume-origin.ts";
 import { readFleetBackups } from "../fleet-backups.ts";
@@ -54,7 +55,7 @@ export async function prepareApplicationRestore(
     deleted,
     claims.filter((claim) => !lacking.includes(claim)),
   );
-  const away = claims.flatMap(({ name, place }) => (place.type === "away" ? { name, ...place } : []));
+  const own = claims.flatMap(({ name, place }) => (place.type === "own" ? { name, ...place } : []));
   const trashed = claims.flatMap(({ name, place }) =>
     place.type === "trash" ? { namespace, name, directory: place.entry, present: place.present } : [],
   );
@@ -63,7 +64,7 @@ export async function prepareApplicationRestore(
   const replaced = returning.replaced.filter((claim) => !isBoardClaim(claim));
   const presentHome = await findObject(session.request, pathOfObject(home));
   const questions = (await describeMissing(session, namespace, lacking)).map(
-    (line) => `${line} Its board goes on without that data.`,
+    (line) => `${line} The other boards are restored without it.`,
   );
   if (replaced.length > 0)
     questions.push(
@@ -79,20 +80,25 @@ export async function prepareApplicationRestore(
     await writeRecord(session, secret, begun);
     if (await createIfMissing(session, home)) await noteNewNamespace(session, secret, begun);
     for (const claim of claims) await createClaimWithoutTrash(session, claim);
-    for (const { name, present, directory } of away)
-      await orderFromDirectory(session, { namespace, name }, present, directory);
+    const ordered: string[] = [];
+    for (const { name, present, directory } of own)
+      ordered.push(await orderFromDirectory(session, { namespace, name }, present, directory));
     await returning.run();
     const result = await restoreObjects(session, deleted, options);
     // With the record, a second run brings the data of a board that has returned meanwhile.
     if (lacking.length === 0) await deleteObject(session.request, secret);
-    return result;
+    const late = await waitForOrderedVolumes(session, ordered);
+    const notes = [
+      result,
+      late.length > 0 &&
+        `These boards have not answered yet, and get their data before their pods start: ${late.join(", ")}.`,
+      lacking.length > 0 &&
+        `Not restored: ${lacking.map((claim) => claim.name).join(", ")}. If their boards are offline, run \`${formatRestoreCommand(deleted)} --replace\` when they are back.`,
+    ];
+    return notes.filter(Boolean).join("\n") || undefined;
   };
   const stolen = await listStolenValues(session, record);
-  const late = Array.from(
-    new Set(away.map(({ directory }) => directory.board)),
-    (board) => `${board} is offline. It gets its data back when it returns, before its pods start.`,
-  );
-  return { questions, warnings: [...returning.warnings, ...late, ...stolen], run };
+  return { questions, warnings: [...returning.warnings, ...stolen], run };
 }
 
 /** A second attempt then knows that the namespace has no other users. */
