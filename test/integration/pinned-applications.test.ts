@@ -69,7 +69,10 @@ async function up(till: number, screen: number): Promise<void> {
 /** Waits until b1 and b2 run these images, apart from the Deployment's. */
 async function runs(...expected: readonly string[]): Promise<void> {
   const read = async () => {
-    const pods = (await fleet.client.list(podResource)).items.filter((pod) => isPodActive(pod) && isPodReady(pod));
+    const pods = (await fleet.client.list(podResource)).items
+      .filter((pod) => isPodActive(pod) && isPodReady(pod))
+      // A stopped service keeps its pod.
+      .filter(({ status }) => status.containerStatuses?.[0]?.state.terminated === undefined);
     const listImages = (board: string) =>
       pods.filter(({ spec }) => spec.nodeName === board).map(({ spec }) => spec.containers[0]?.image);
     return ["b1", "b2"].map((board) =>

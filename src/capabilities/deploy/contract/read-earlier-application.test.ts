@@ -26,7 +26,8 @@ it.each(["diary", "plain", "meter", "finder"])("keeps the Service, the claim and
   if (typeof form === "string") throw new Error(form);
   const { compose, secrets } = writeCompose(form);
   const { objects, notes } = adapt({ "compose.yaml": compose, "secrets.env": secrets }, live);
-  const find = (kind: string) => objects.find(({ object }) => object.kind === kind)?.object;
+  const find = (kind: string) =>
+    objects.find(({ object }) => object.kind === kind && object.metadata.name === name)?.object;
   for (const { kind, spec } of live.filter(({ kind }) => kind === "Service" || kind === "PersistentVolumeClaim"))
     expect(find(kind)).toMatchObject({ metadata: { name }, spec });
   const { containers, volumes = [], ...pod } = workload.spec.template.spec;

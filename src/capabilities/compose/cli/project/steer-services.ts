@@ -113,7 +113,8 @@ export async function restartServices(
   for (const { object } of lasting) await orderContainers(session.request, object, order);
   await restartWorkloads(session, [...chosen.difference(new Set(lasting))], flags);
   const staying = new StayingPods();
-  await waitUntilStopped(session, lasting, flags, before, (running) => staying.drop(running, lasting));
+  const drop = (running: readonly Pod[]) => staying.drop(running, lasting);
+  await waitUntilStopped(session, lasting, flags, drop(before), drop);
   for (const workload of lasting) printOutcome(session, workload, "restarted");
   staying.warn(session);
 }
