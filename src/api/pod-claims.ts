@@ -1,8 +1,11 @@
 /** The PersistentVolumeClaims of a pod: those that it names, and those that the fleet makes for its ephemeral volumes. */
+
 import type { PersistentVolumeClaim } from "./kinds/persistent-volume-claim.ts";
 import type { Pod } from "./kinds/pod.ts";
 import type { Volume } from "./kinds/volume.ts";
 import { controllerOf } from "./meta/owner.ts";
+import { boardOfPod } from "./rules/daemon-set/board-of-pod.ts";
+import { namePerBoardClaim, readPerBoardVolumes } from "./rules/volumes/per-board-claims.ts";
 
 export interface PodClaim {
   readonly name: string;
@@ -23,6 +26,11 @@ export function claimOfVolume(pod: Pod, { name, persistentVolumeClaim, ephemeral
 
 export function claimsOfPod(pod: Pod): readonly PodClaim[] {
   return (pod.spec.volumes ?? []).flatMap((volume) => claimOfVolume(pod, volume) ?? []);
+}
+
+/** Lists the claims that the leader creates for a DaemonSet's pod, if its board lacks them. */
+export function listPerBoardClaims(pod: Pod): readonly string[] {
+  return Array.from(readPerBoardVolumes(pod.metadata).keys(), (name) => namePerBoardClaim(name, boardOfPod(pod) ?? ""));
 }
 
 /** The name prefix of the pod volumes that the leader adds for `volumes_from` of a Compose file. */

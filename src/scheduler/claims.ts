@@ -5,9 +5,8 @@ import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim
 import type { Pod } from "../api/kinds/pod.ts";
 import { isPodFinished } from "../api/kinds/pod-state.ts";
 import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
-import { claimsOfPod, findClaimOwnerProblem, holdsClaim } from "../api/pod-claims.ts";
+import { claimsOfPod, findClaimOwnerProblem, holdsClaim, listPerBoardClaims } from "../api/pod-claims.ts";
 import { dataSourceOf } from "../api/rules/volumes/data-source.ts";
-import { listPerBoardClaims } from "../api/rules/volumes/per-board-claims.ts";
 import { explainUnboundClaim, volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { holdAnnotation, selectedNodeAnnotation } from "../api/volume-names.ts";
 import type { NewVolume } from "./candidate.ts";

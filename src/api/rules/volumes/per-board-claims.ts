@@ -2,9 +2,7 @@
  * Volumes of which each board has its own. A pod template names the volume as if it were a claim, and the pod of each
  * board gets that board's claim. Such a claim belongs to its board for good: it is neither moved nor copied.
  */
-import type { Pod } from "../../kinds/pod.ts";
 import type { Volume } from "../../kinds/volume.ts";
-import { boardOfPod } from "../daemon-set/board-of-pod.ts";
 
 interface Marked {
   readonly labels?: Readonly<Record<string, string>> | undefined;
@@ -63,11 +61,6 @@ export function explainOtherBoard(claim: NamedClaim, board: string | undefined):
 export function readPerBoardVolumes(metadata: Marked | undefined): ReadonlyMap<string, string | undefined> {
   const items = (metadata?.annotations?.[perBoardClaimsAnnotation] ?? "").split(",").filter((item) => item !== "");
   return new Map(items.map((item) => item.split("=")).map(([name = "", size]) => [name, size]));
-}
-
-/** Lists the claims that the leader creates for a DaemonSet's pod, if its board lacks them. */
-export function listPerBoardClaims(pod: Pod): readonly string[] {
-  return Array.from(readPerBoardVolumes(pod.metadata).keys(), (name) => namePerBoardClaim(name, boardOfPod(pod) ?? ""));
 }
 
 export function formatPerBoardVolumes(volumes: Iterable<readonly [string, string | undefined]>): string {

@@ -12,13 +12,12 @@ import {
 } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import { claimsOfPod, listPerBoardClaims } from "../../../../api/pod-claims.ts";
 import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
 import { decidePlacement } from "../../../../api/rules/daemon-set/placement.ts";
 import { templateHash } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { replacedPodParameter, type SuccessorWait } from "../../../../api/rules/successor-wait.ts";
 import { explainUnknownFolders, hasFormerFolders } from "../../../../api/rules/volumes/former-folders.ts";
-import { listPerBoardClaims } from "../../../../api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import type { ApiClient } from "../../../../client/api-client.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
