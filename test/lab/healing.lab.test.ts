@@ -1,10 +1,12 @@
 /** Parts of one board are broken as on real boards. The board repairs what it can, and says what it cannot. */
 import { dirname } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { runTool } from "../../scripts/releasing/run-tool.ts";
 import { nodeSchema } from "../../src/api/kinds/node.ts";
 import { healthOf } from "../../src/api/rules/board-health.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
+import { boardPaths } from "./lab-names.ts";
 import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
 
@@ -157,9 +159,9 @@ it("names what it cannot repair wherever people look, gets no pods or visitors m
 
 it("keeps its place when its card is cloned; the copy stops its pods, and both say what to do", async () => {
   const before = await containers("b2");
-  const original = (await shell("b2", "echo $BRAMBLE_DATA_DIR")).trim();
-  const copy = original.replace("/b2/", "/b3/");
-  await shell("b2", `rm -r ${copy}; cp -a ${original} ${copy}`);
+  const copy = boardPaths(name, "b3").bramble;
+  await runTool(["rm", "-r", copy]);
+  await runTool(["cp", "-a", boardPaths(name, "b2").bramble, copy]);
   await lab.start("b3");
   await untilRows("identity IdentityCopied");
   const status = () => shell("b3", "bramble status 2>&1 || echo failed");
