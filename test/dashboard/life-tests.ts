@@ -2,6 +2,7 @@
 import { appendFile } from "node:fs/promises";
 import type { Page } from "playwright-core";
 import { afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { hasStopOrder } from "../../src/api/rules/container-order.ts";
 import type { PlainObject } from "../../src/api/rules/manifests/manifest-object.ts";
 import { makeDeployment } from "../support/client/objects.ts";
 import { sampleWorkload } from "../support/dashboard/sample-messages.ts";
@@ -42,9 +43,9 @@ function isOfHandbook({ metadata: { name, labels, deletionTimestamp } }: PlainOb
 
 export function applicationLifeTests(stage: Stage): void {
   const { button, dialog, go, read, answer } = openTools(stage);
-  const readSpecs = () =>
-    Promise.all(handbookServices.map(async (name) => (await read(`${apps}/deployments/${name}`)).spec));
-  const readReplicas = async () => (await readSpecs()).map(({ replicas }) => replicas);
+  const readServices = () => Promise.all(handbookServices.map((name) => read(`${apps}/deployments/${name}`)));
+  const readSpecs = async () => (await readServices()).map(({ spec }) => spec);
+  const readStopped = async () => (await readServices()).map(hasStopOrder);
   const listRemains = async () => {
     const kinds = ["services", "secrets", "configmaps", "persistentvolumeclaims"].map((each) => `${core}/${each}`);
     const paths = [`${apps}/deployments`, `${network}/networkpolicies`, ...kinds];
@@ -151,16 +152,17 @@ export function applicationLifeTests(stage: Stage): void {
       await page.getByRole("heading", { level: 1, name: "search" }).waitFor();
       await button("Stop").click();
       await answer("Stop");
-      await expect.poll(readReplicas, patiently).toEqual([1, 0, 1]);
+      await expect.poll(readStopped, patiently).toEqual([false, true, false]);
       await page.getByRole("link", { name: "handbook", exact: true }).click();
       await page.getByRole("heading", { level: 1, name: "handbook" }).waitFor();
       await button("Stop").click();
       await answer("Stop");
-      await expect.poll(readReplicas, patiently).toEqual([0, 0, 0]);
+      await expect.poll(readStopped, patiently).toEqual([true, true, true]);
+      expect((await readSpecs()).map(({ replicas }) => replicas)).toEqual([1, 1, 1]);
       for (const name of handbookServices) await sayHandbookService(fixture, name, { verdict: { state: "Stopped" } });
       await button("Stop").waitFor({ state: "detached" });
       await button("Start").click();
-      await expect.poll(readReplicas, patiently).toEqual([1, 1, 1]);
+      await expect.poll(readStopped, patiently).toEqual([false, false, false]);
       for (const name of handbookServices) await sayHandbookService(fixture, name);
     });
 
