@@ -57,10 +57,12 @@ interface Dependency {
 /** With `boardWaits`, leaves out the services for which the pod's board waits itself. A board of 0.9.0 does not. */
 function parseDependencies(pod: Pod, boardWaits: boolean): readonly Dependency[] {
   const { metadata } = pod;
-  return annotationItems(metadata, startsAfterAnnotation).flatMap((item) => {
+  const items = annotationItems(metadata, startsAfterAnnotation);
+  const siblings = boardWaits && items.length > 0 ? readAwaitedSiblings(pod) : [];
+  return items.flatMap((item) => {
     const [name = "", state = "started"] = item.split("=");
     const [app, container] = name.split("/");
-    if (boardWaits && readAwaitedSiblings(pod).some((sibling) => sibling.app === app)) return [];
+    if (siblings.some((sibling) => sibling.app === app)) return [];
     return { name, state, container, key: `${metadata.namespace}/${app}` };
   });
 }
