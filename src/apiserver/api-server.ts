@@ -16,6 +16,7 @@ import type { Random } from "../lib/random.ts";
 import type { BoardStreams } from "../protocol/board-stream.ts";
 import type { ReplicatedStore } from "../replication/ports.ts";
 import { admissionSteps } from "./admission/admission-steps.ts";
+import { checkPodEntry } from "./admission/author-security.ts";
 import { DefaultPriority } from "./admission/default-priority.ts";
 import { ServiceHoldings } from "./admission/service-holdings.ts";
 import { AdmissionWebhooks } from "./admission/webhooks/admission-webhooks.ts";
@@ -130,6 +131,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     fleet,
     steps: admissionSteps(plugins),
     builtInKinds: options.kinds,
+    listKinds: () => kinds.all(),
     members: () => store.members,
     access,
     extensions,
@@ -252,7 +254,9 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
         dryRun: false,
       };
       const object = { ...options, metadata: { name: place.name } };
-      await context.webhooks.callAllWebhooks({ ...place, ...common, operation: "CONNECT", object });
+      const request = { ...place, ...common, operation: "CONNECT", object } as const;
+      await checkPodEntry(context, request);
+      await context.webhooks.callAllWebhooks(request);
       return Object.fromEntries(notes);
     },
 

@@ -7,7 +7,7 @@ import { type OutputFormat, textTable } from "./output.ts";
 
 /** Printed after a restore, because a snapshot or backup cannot show what happened after it was saved. */
 export const restoredKeysNotice =
-  "If a board or credential was stolen or revoked after this state was saved, it works again: remove or revoke it again, then run `bramble rekey`.\n";
+  "All earlier kubeconfigs, sign-ins and join tokens have ended: `bramble access list` shows whom to grant access again. If a board was stolen after this state was saved, remove it again, then run `bramble rekey`.\n";
 
 /** The fate of surviving boards whose certificates are of a later CA than a restored state. Ends a sentence. */
 export const rekeyedBoardsNotice = `its boards do not accept the restored fleet, and stay offline with their pods running. To bring one back with its data, run \`systemctl stop bramble && ${resetKeepingData}\` on it, and \`bramble boards remove NAME --leave-claims\` here; then join it under the same name, with \`bramble token create\`.\n`;

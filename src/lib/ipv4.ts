@@ -1,4 +1,5 @@
 /** Parses, formats and compares IPv4 addresses and prefixes. */
+import { privateIpv4Networks } from "./private-networks.ts";
 
 export interface Prefix {
   /** The first address, as an unsigned 32-bit number. */
@@ -67,9 +68,7 @@ export function overlaps(one: Prefix, other: Prefix): boolean {
 }
 
 /** Private addresses (RFC 1918) and the shared address space of providers (RFC 6598). */
-const privatePrefixes = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10"].flatMap(
-  (text) => parsePrefix(text) ?? [],
-);
+const privatePrefixes = privateIpv4Networks.flatMap((text) => parsePrefix(text) ?? []);
 
 /** Whether an address is private, that is, unreachable from the internet. */
 export function isPrivate(text: string): boolean {

@@ -299,9 +299,8 @@ const bounded = {
   },
   bridgeBacklog: {
     what: "a bridge's backlog and parked messages",
-    how: "{totalBytes} and {ageMs} on each board, or its `keep`. Nearing the limit is a critical problem.",
+    how: "{totalBytes} on each board, or its `keep`. Nearing the limit is a critical problem.",
     totalBytes: 100 * mebibyte,
-    ageMs: 7 * dayMs,
   },
   bridgeSessions: {
     what: "sessions of absent clients at a bridge",

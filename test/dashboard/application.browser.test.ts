@@ -108,14 +108,13 @@ it("loses no change of a Compose service at the project's next apply", async () 
   fixture.say({ about: "workload", namespace: "shop", resource: "deployments", name: "web" }, sampleWorkload({ uid }));
   await go("#/workloads/shop/deployments/web");
   await changeValue("PRICE for all boards", "7", "pi-2");
-  await page.getByText("PRICE moves to the ConfigMap web-variables").waitFor();
   await page.getByText("This application comes from a Compose file").waitFor();
   await send();
   const moved = (await read(path)).spec.template;
   expect(await apply("web:1")).toMatchObject({ code: 0 });
   expect((await read(path)).spec.template).toEqual(moved);
-  expect((await read("/api/v1/namespaces/shop/configmaps/web-variables")).data).toEqual({ PRICE: "$$5" });
-  expect((await read("/api/v1/namespaces/shop/configmaps/web-variables-pi-2")).data).toEqual({ PRICE: "7" });
+  expect((await read("/api/v1/namespaces/shop/secrets/web-environment")).data).toEqual({ PRICE: btoa("$$5") });
+  expect((await read("/api/v1/namespaces/shop/secrets/web-environment-pi-2")).data).toEqual({ PRICE: btoa("7") });
 
   await click("Change the image of web");
   await page.getByLabel("New image").fill("web:2");

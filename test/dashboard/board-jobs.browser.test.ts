@@ -18,6 +18,13 @@ it("makes a job without YAML, shows results as text, and suspends and deletes a 
     for (const listed of boardJobPages.filter((each) => each.name === name)) await openPage(page, listed, "full");
   };
 
+  const labels = { "pod-security.kubernetes.io/enforce": "privileged" };
+  await fixture.https.fleet.send(
+    "PATCH",
+    "/api/v1/namespaces/default",
+    { metadata: { labels } },
+    "application/merge-patch+json",
+  );
   await open("new-board-job");
   await page.route("**/feed/runs*", (route) => route.fulfill({ json: { boards: [] } }));
   await page.getByLabel("Command").fill("feed 'two bags'");

@@ -167,7 +167,7 @@ describe("a form", () => {
       (route) => (route.request().method() === "GET" ? route.continue() : route.abort("connectionrefused")),
     );
     await button("Deploy").click();
-    await page.getByRole("alert").getByText("Only a part of the change was made: Service halfway.").waitFor();
+    await page.getByRole("alert").getByText("Only a part of the change was made: Secret halfway-environment").waitFor();
     await page.unrouteAll();
     await button("Deploy").click();
     await page.getByRole("heading", { level: 1, name: "halfway" }).waitFor();
@@ -210,12 +210,12 @@ describe("a form", () => {
     await picker.getByLabel("Filter by name or label").fill("pi-19");
     await button("Choose these 11").click();
     await page.locator("summary", { hasText: "Manifest" }).click();
-    const manifest = page.locator(".manifest-text").first();
-    await manifest.getByText("onerror").waitFor();
-    expect(await page.locator("main img").count()).toBe(0);
-    await field("Secret").check();
+    const manifest = page.locator(".manifest-text", { hasText: "kind: " }).first();
     await manifest.getByText("•••").waitFor();
     expect(await manifest.textContent()).not.toContain("onerror");
+    await page.locator("summary", { hasText: "Compose file" }).click();
+    await page.locator(".manifest-text").getByText("onerror").waitFor();
+    expect(await page.locator("main img").count()).toBe(0);
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
 
     await waitForPreview();

@@ -124,26 +124,15 @@ export function applicationLifeTests(stage: Stage): void {
       expect(await page.getByRole("link", { name: "Files of same-board" }).count()).toBe(0);
     });
 
-    it("warns before a restart that loses data outside a claim, and restarts all services", async () => {
-      const { fleet } = stage().fixture.https;
-      const { uid } = (await read(`${apps}/deployments/search`)).metadata;
-      const ownerReferences = [{ apiVersion: "apps/v1", kind: "Deployment", name: "search", uid, controller: true }];
-      const pod = await stage().fixture.create(`${core}/pods`, {
-        metadata: { name: "search-with-data", ownerReferences },
-        spec: { containers: [{ name: "search", image: "search:2" }] },
-      });
-      const message = "the data in /index is in no claim, and goes with the pod";
-      const conditions = [{ type: "bramble.io/ImageVolumesKept", status: "False", message }];
-      await stage().fixture.setStatus(`${core}/pods/search-with-data`, pod, { phase: "Running", conditions });
+    it("restarts the containers of all services, and keeps their pods", async () => {
+      const before = await readSpecs();
       await button("Restart").click();
-      await dialog().getByText("data in /index is in no claim").waitFor();
       await answer("Restart");
-      const countRestarted = async () =>
-        (await readSpecs()).filter(
-          ({ template }) => template.metadata.annotations?.["kubectl.kubernetes.io/restartedAt"],
-        ).length;
-      await expect.poll(countRestarted, patiently).toBe(3);
-      await fleet.send("DELETE", `${core}/pods/search-with-data`, { gracePeriodSeconds: 0 });
+      const readOrder = async () => (await read(`${apps}/deployments/search`)).metadata.annotations;
+      await expect
+        .poll(readOrder, patiently)
+        .toMatchObject({ "bramble.io/container-order": expect.stringContaining('"restart"') });
+      expect(await readSpecs()).toEqual(before);
     });
 
     it("stops one service on that service's page, then the others, and starts all", async () => {

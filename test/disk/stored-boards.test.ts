@@ -31,10 +31,9 @@ import { conflictSchema } from "../../src/network/board-ports/plan.ts";
 import { FleetDirectory } from "../../src/platform/host/fleet-directory.ts";
 import { secureRandom as random } from "../../src/platform/host/secure-random.ts";
 import { systemClock as clock } from "../../src/platform/host/system-clock.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
 import { eventually } from "../support/lib/eventually.ts";
 import { offlineLeader } from "../support/offline-leader.ts";
-import { askVoter, fixtures, fleetsOfTwo, format5, format6, sliceOn, unpackFixture } from "./stored-fleet.ts";
+import { askVoter, fleetsOfTwo, format5, format6, sliceOn, unpackFixture } from "./stored-fleet.ts";
 
 type Workload = Deployment | DaemonSet | StatefulSet;
 const workloadResources: readonly Resource<Workload>[] = [deploymentResource, daemonSetResource, statefulSetResource];
@@ -126,7 +125,7 @@ describe.each(fleetsOfTwo)("the two boards of $format", (fleet) => {
     }
   });
 
-  it("today's controllers restart no pod and start no rollout, nor does applying the Compose file again", () =>
+  it("today's controllers restart no pod and start no rollout", () =>
     askVoter(b1, async (client) => {
       const before = await running(client);
       const environment = { clock, random, log };
@@ -140,9 +139,6 @@ describe.each(fleetsOfTwo)("the two boards of $format", (fleet) => {
       const ending = new AbortController();
       const ended = runControllers(context, controllers, ending.signal);
       try {
-        const actions = { connect: async () => connectionTo(client.transport), boardOfFleet: async () => undefined };
-        const applied = await brambleCommand(["apply", "-f", join(fixtures, "format-3/compose.yaml")], { actions });
-        expect(applied.code, applied.err).toBe(0);
         // A change without any effect shows when the controller has been through the workload.
         for (const resource of workloadResources)
           for (const { metadata } of (await client.list(resource)).items) {

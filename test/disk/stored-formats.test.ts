@@ -63,7 +63,9 @@ describe.each(formats)("what a board has in %s", (format) => {
     const ports = { api: 6443, mqtt: 8883, wireguard: 51820, telemetry: 8884 };
     const path = join(dataDir, "fleet.snapshot");
     await restoreFleet({ dataDir: copy, path, fleet: "copy", name: "b9", address: "10.99.0.9", ports }, () => {});
-    await askVoter(copy, hasEverything);
+    // A restore ends the credentials that may have been revoked since.
+    const kept = stored.filter((key) => !/^core\/secrets\/.*\/(bootstrap-token|dashboard-(link|device))-/.test(key));
+    await askVoter(copy, (client) => expectEverything(client, kept));
   });
 
   // `stored-boards.test.ts` opens the slices of fleets with two boards.

@@ -112,10 +112,9 @@ it("a Compose project returns to its previous file, and keeps the value from its
     for (const edition of ["first", "second"]) {
       const undone = await brambleCommand("rollout undo app/wiki -n wiki", { actions });
       expect(undone.code, undone.err).toBe(0);
-      expect(await readEdition()).toBe(edition);
       const kept = await client.get(secretResource, { namespace, name: "wiki-compose-file" });
       expect(atob(kept.data?.["compose.yaml"] ?? "")).toContain(`EDITION: ${edition}`);
       const values = await client.get(secretResource, { namespace, name: "wiki-environment" });
-      expect(values.data).toEqual({ PASSWORD: btoa("not-a-real-one") });
+      expect(values.data).toEqual({ EDITION: btoa(edition), PASSWORD: btoa("not-a-real-one") });
     }
   }));

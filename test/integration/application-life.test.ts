@@ -341,10 +341,10 @@ it("does not call a backup a success that lacks a folder of the application, and
     "compose.yaml": "name: shop\nservices:\n  web: {image: 'web:1', volumes: [/srv/shop/data:/data]}",
   });
   await run(`compose -f ${home} up`);
-  const spec = { repository: "/mnt/usb", board: "b1", secretName: "backup", hostPaths: ["/opt"] };
+  const spec = { repository: "/mnt/usb", board: "b1", secretName: "backup", exclude: ["/srv"] };
   await create("/apis/bramble.io/v1/backupschedules", { metadata: { name: "nightly" }, spec });
   const { code, err } = await bramble("backup now app/shop");
-  expect(err).toContain(`backupschedule nightly --type merge -p '{"spec":{"hostPaths":["/opt","/srv/shop/data"]}}'`);
+  expect(err).toContain("has data in /srv/shop/data, which the schedule nightly leaves out");
   expect([code === 0, err.includes("has no claim")]).toEqual([false, false]);
 });
 

@@ -75,6 +75,7 @@ it.each([
   [{ schedule: "@every 999999h" }, "spec.schedule"],
   [{ ...hourly, timeZone: "Europe/Atlantis" }, "spec.timeZone"],
   [{ timeZone: "UTC" }, "spec.timeZone"],
+  [{ ...hourly, timeZone: "BST" }, "spec.timeZone"],
   [{ activeDeadlineSeconds: 0 }, "spec.activeDeadlineSeconds"],
   [{ unsureDate: "Guess" }, "spec.unsureDate"],
 ])("%j is refused with the field", (spec, field) => {
@@ -234,6 +235,31 @@ it("refuses a pod that Pod Security forbids, also when the level is raised later
   await expectStatus("Refused; Unaware b1");
   expect((await read()).status.message).toContain("violates PodSecurity");
   await fleet.until("the board starts no runs", () => inSlice("b1").spec.suspend === true);
+});
+
+it("obeys admission as it is now, and sends its Secret only to the admitted boards", async () => {
+  const { fleet, team, inSlice, expectStatus } = await startFleet();
+  await team.create("Secret", "key", { stringData: { key: "first" } });
+  await team.create("BoardJob", "water", job(hourly, { envFrom: [{ secretRef: { name: "key" } }] }));
+  await expectStatus("Scheduled; Unaware b1,b2,b3");
+  const addPolicy = async (kind: string, spec: object, binding: object = {}) => {
+    const path = `/apis/admissionregistration.k8s.io/v1/${kind}admissionpolic`;
+    const resourceRules = [{ apiGroups: [""], apiVersions: ["v1"], operations: ["CREATE"], resources: ["pods"] }];
+    const metadata = { name: "pods" };
+    const replies = [
+      await fleet.test.send("POST", `${path}ies`, { metadata, spec: { matchConstraints: { resourceRules }, ...spec } }),
+      await fleet.test.send("POST", `${path}ybindings`, { metadata, spec: { policyName: "pods", ...binding } }),
+    ];
+    expect(replies).toMatchObject([{ status: 201 }, { status: 201 }]);
+  };
+  const expression = `[JSONPatch{op: "add", path: "/spec/nodeSelector", value: {"kubernetes.io/hostname": "b2"}}]`;
+  const mutations = [{ patchType: "JSONPatch", jsonPatch: { expression } }];
+  await addPolicy("mutating", { mutations, reinvocationPolicy: "Never" });
+  await expectStatus("Scheduled; Unaware b2");
+  await fleet.pass(1_000);
+  expect(["b1", "b2", "b3"].filter((board) => inSlice(board, "Secret team/key"))).toEqual(["b2"]);
+  await addPolicy("validating", { validations: [{ expression: "false" }] }, { validationActions: ["Deny"] });
+  await expectStatus("Refused; Unaware b2");
 });
 
 it("gives a namespace's user neither the status nor the fleet's annotations, and no board a pod without its account", async () => {

@@ -156,11 +156,16 @@ it("the first apply after the upgrade says what will behave otherwise, and later
   expect(await bramble("apply")).toMatchObject({ code: 0, err: expect.not.stringContaining("earlier release") });
 });
 
+function compose(line: string) {
+  const actions = { connect: async () => connectionTo(fleet.api.api.asTransport(administrator)) };
+  return brambleCommand(`compose ${line}`, { actions });
+}
+
 it("the commands work on the project, and say that its source takes a change back", async () => {
   await restoreSource();
+  const [, revision] = /accept=(\w+)/.exec(await fleet.round()) ?? [];
+  await fleet.change({ metadata: { annotations: { "bramble.io/accept": revision } } });
   await fleet.round();
-  const actions = { connect: async () => connectionTo(fleet.api.api.asTransport(administrator)) };
-  const compose = (line: string) => brambleCommand(`compose ${line}`, { actions });
   expect((await compose("ls")).out).toMatch(/shop +default .* ManifestSource default\/fleet/);
   expect(await compose("-p shop stop db")).toEqual({
     code: 0,
@@ -169,6 +174,11 @@ it("the commands work on the project, and say that its source takes a change bac
   });
   await fleet.round();
   expect((await fleet.api.get(`${apps}/deployments/db`)).body.spec.replicas).toBe(1);
+});
+
+it("down -v deletes the claims of an earlier release only with the project's file", async () => {
+  await restoreSource();
+  await fleet.round();
   expect((await compose("-p shop down -v")).out).toContain(
     "The data stays in these claims of default: db, folder-data",
   );
@@ -195,15 +205,8 @@ const readTemplate = async () => (await fleet.api.get(`${apps}/deployments/web`)
 
 it("a source holds a project of 0.8.0 whose templates now get values", async () => {
   await applyWithRules3("{{.Node.Hostname}}", "{{`{{.Node.Hostname}}`}}");
-  expect(await fleet.round()).toContain(held);
-  expect((await readTemplate()).spec.containers[0].env).toEqual([{ name: "ID", value: "{{.Node.Hostname}}" }]);
-});
-
-it("a source neither holds nor restarts a project of 0.8.0 with secret values, if today's rules do not change it", async () => {
-  await applyWithRules3("meter", "meter");
   const before = await readTemplate();
-  expect(await fleet.round()).toMatch(/^Synced: (?!.*earlier release)/);
-  expect(await readRules()).toBe("5");
+  expect(await fleet.round()).toContain(held);
   expect(await readTemplate()).toEqual(before);
 });
 

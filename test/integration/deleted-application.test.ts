@@ -15,6 +15,7 @@ import { waitUntil } from "../lab/wait-until.ts";
 import type { Loose } from "../support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo, type Trial } from "../support/cli/bramble-command.ts";
 import { changeFiles } from "../support/git-server.ts";
+import { eventually } from "../support/lib/eventually.ts";
 
 const timeout = 240_000;
 const directory = mkdtempSync(join(tmpdir(), "bramble-deleted-"));
@@ -202,6 +203,28 @@ describe.concurrent("a deleted application", { timeout }, () => {
     expect(await project.readPassword()).toBe("first");
   });
 
+  it("that was made anew with other volumes is a question, and then runs on its own data and values", async () => {
+    const project = new Project("anew");
+    await project.apply("first");
+    await project.write("old");
+    await run(`compose -f ${project.folder} down -v`);
+    await waitUntil("both claims are in the trash", timeout, async () => {
+      return (await run("volume trash list")).match(/ anew +its volume was deleted/g)?.length === 2;
+    });
+    changeFiles(project.folder, {
+      "compose.yaml": 'name: anew\nservices: {web: {image: "web:2", volumes: [other:/uploads]}}\nvolumes: {other: }',
+    });
+    await run(`compose -f ${project.folder} up`);
+    const refused = await bramble("volume trash restore app/anew");
+    expect([refused.code, refused.out + refused.err]).toEqual([1, expect.stringContaining("was made anew")]);
+    await run("volume trash restore app/anew --replace");
+    const { volumes } = (await get("deployment web -n anew")).spec.template.spec;
+    expect([volumes, await project.readPassword()]).toMatchObject([
+      [{ persistentVolumeClaim: { claimName: "uploads" } }],
+      "first",
+    ]);
+  });
+
   it("whose data is incomplete is refused, and nothing is created", async () => {
     const project = new Project("half");
     await project.apply("first");
@@ -232,6 +255,43 @@ describe.concurrent("a deleted application", { timeout }, () => {
     await run("volume trash restore app/twice");
     await project.waitUntilRunning();
     expect(await project.read()).toEqual(["precious", "precious"]);
+  });
+
+  it("returns with all objects of its deleted namespace, and its firewall comes before any pod", async () => {
+    const project = new Project("guarded");
+    await project.apply("first");
+    const object = (apiVersion: string, kind: string, fields: object, name = "own") => ({
+      apiVersion,
+      kind,
+      metadata: { name },
+      ...fields,
+    });
+    const applyList = (...items: object[]) => {
+      writeFileSync(join(directory, "guarded.json"), JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+      return run(`apply -n guarded -f ${join(directory, "guarded.json")}`);
+    };
+    const rbac = "rbac.authorization.k8s.io";
+    const schema = { openAPIV3Schema: { type: "object" } };
+    const versions = [{ name: "v1", served: true, storage: true, schema }];
+    const spec = { group: "farm.example", scope: "Namespaced", names: { kind: "Goose", plural: "geese" }, versions };
+    await applyList(object("apiextensions.k8s.io/v1", "CustomResourceDefinition", { spec }, "geese.farm.example"));
+    await eventually("the kind is served", async () => (await bramble("get geese")).code === 0);
+    const template = { spec: { restartPolicy: "Never", containers: [{ name: "a", image: "a" }] } };
+    await applyList(
+      object("networking.k8s.io/v1", "NetworkPolicy", { spec: { podSelector: {} } }),
+      object("v1", "ResourceQuota", { spec: { hard: { pods: "20" } } }),
+      object(`${rbac}/v1`, "Role", { rules: [] }),
+      object(`${rbac}/v1`, "RoleBinding", { roleRef: { apiGroup: rbac, kind: "Role", name: "own" } }),
+      object("farm.example/v1", "Goose", {}),
+      object("bramble.io/v1", "BoardJob", { spec: { template } }, "once"),
+    );
+    await run("delete namespace guarded");
+    await project.waitUntilTrashed();
+    const said = await run("volume trash restore app/guarded");
+    expect(said).toMatch(/networkpolicy\S*own created.*deployment\S*db created/is);
+    for (const kind of ["networkpolicy", "resourcequota", "role", "rolebinding", "goose"])
+      await run(`get ${kind} own -n guarded`);
+    expect((await get("boardjobs -n guarded")).items).toEqual([]);
   });
 
   it("of plain manifests returns too, and the trash names it", async () => {

@@ -41,6 +41,7 @@ const realProblems = [
   /^(A pod|\d+ pods) of team\/[\w-]+ cannot be scheduled/,
   /^The bridge \w+ is not ready$/,
   /^team\/\w+ is (Down|Degraded)/,
+  /^The update of team\/\w+ waits: no board would take its new pod$/,
 ];
 
 function isTrue({ type, namespace, user, title }: HistoryEntry): boolean {

@@ -72,6 +72,14 @@ describe("a source", () => {
     expect(fleet.api.store.transactions).toBe(transactions);
   });
 
+  it("keeps a finished Job, which would otherwise run again", async () => {
+    const spec =
+      "spec: {ttlSecondsAfterFinished: 0, template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}";
+    await save({ "job.yaml": `apiVersion: batch/v1\nkind: Job\nmetadata: {name: once}\n${spec}\n` });
+    const { body } = await fleet.api.get("/apis/batch/v1/namespaces/default/jobs/once");
+    expect([body.kind, body.spec.ttlSecondsAfterFinished]).toEqual(["Job", undefined]);
+  });
+
   it("leaves a board's pin alone", async () => {
     const daemonSet = (image: string) =>
       deployment(image).replace("Deployment", "DaemonSet").replace("  replicas: 1\n", "");

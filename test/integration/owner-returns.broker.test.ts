@@ -156,7 +156,7 @@ it("renews a voter's own file for the same key, so that one revocation ends all 
   expect(after.certificatePem).not.toBe(before.certificatePem);
 });
 
-it("renews nothing from before a restore, which has lost a later revocation", async () => {
+it("accepts no certificate from before a restore, which has lost a later revocation", async () => {
   const folder = await mkdtemp(join(tmpdir(), "bramble-owner-"));
   onTestFinished(() => rm(folder, { recursive: true }));
   const recorded = await signAdmin(-30);
@@ -172,12 +172,7 @@ it("renews nothing from before a restore, which has lost a later revocation", as
   voter = await runVoter({ snapshot });
   expect([await askForRenewal(recorded), await askForRenewal(unknown)]).toEqual([403, 403]);
   const path = await save("ending", ending);
-  expect([(await use(path)).code, await daysLeft(path)]).toEqual([0, 60]);
-  expect(notices).toContain("the fleet was restored");
-  // Its use has recorded it, which must not make it a new one.
-  await expect
-    .poll(async () => (await voter.bramble("access list")).out, patiently)
-    .toContain(idOf(ending.certificatePem));
+  expect(await use(path)).toMatchObject({ code: 1, err: expect.stringContaining("revoked") });
   expect(await askForRenewal(ending)).toBe(403);
 
   const { adminKubeconfigPath } = voter.directory;

@@ -105,13 +105,14 @@ describe.each([
       DB_NOTE: "two\nlines",
       COPY: "hunter2",
       URL: "db/hunter2",
-      BRAMBLE_SECRET_1: "--as=hunter2",
+      BRAMBLE_SECRET_1: "run",
+      BRAMBLE_SECRET_2: "--as=hunter2",
       BRAMBLE_SECRET_HEALTHCHECK: "ping hunter2",
     });
     expect(await readSecret("web-config-site")).toEqual({ site: "login hunter2" });
     expect(await getContainer()).toMatchObject({
       image: "web:17",
-      args: ["run", "$(BRAMBLE_SECRET_1)"],
+      args: ["$(BRAMBLE_SECRET_1)", "$(BRAMBLE_SECRET_2)"],
       readinessProbe: {
         exec: { command: ["/bin/sh", "-c", `eval "\${BRAMBLE_SECRET_HEALTHCHECK?}" >/dev/null 2>&1`] },
       },
@@ -119,7 +120,7 @@ describe.each([
   });
 
   it("takes settings from a .env that is encrypted as a whole, and says which are not kept secret", async () => {
-    const fields = `ports: ["$KEYCLOAK_PORT:80"], user: $PUID, labels: [site=$DOMAIN], environment: [DB_PASSWORD]`;
+    const fields = `ports: ["$KEYCLOAK_PORT:80"], user: $PUID, hostname: $DOMAIN, labels: [site=$DOMAIN], environment: [DB_PASSWORD]`;
     const message = await apply(withWholeEnv(fields));
     await expectNoLeak(message);
     expect(message).toMatch(/compose.yaml:3: \w+ is not kept secret in services.web/);
@@ -152,12 +153,15 @@ describe.each([
     [{ "a.yaml": readEncrypted("config-map.yaml") }, "a.yaml:6: data.password is encrypted, but only a Secret"],
     [secretWith("data: {a: hunter2!}"), 'data.a: Invalid value: "<secret contents redacted>": must be base64'],
     [secretWith("stringData: {a: [hunter2]}"), "must be of type string"],
-    [service("labels: [a=$DB_LOGIN]"), "compose.yaml:3: services.web.labels has a value from an encrypted file"],
+    [
+      service("labels: [a.io/a=$DB_LOGIN]"),
+      "compose.yaml:3: services.web.labels.a.io/a has a value from an encrypted file",
+    ],
     [service("ports: [$DB_LOGIN]"), "a secret value"],
-    [withWholeEnv("hostname: $DB_PASSWORD"), "services.web.hostname has a value from an encrypted file"],
-    [withWholeEnv("hostname: $COPY"), "services.web.hostname has a value from an encrypted file"],
-    [withWholeEnv("labels: [a=$DB_HOST]"), "services.web.labels has a value from an encrypted file"],
-    [service("label_file: .env"), "services.web.labels.DB_LOGIN has a value from an encrypted file"],
+    [
+      withWholeEnv("build: {context: ., args: {A: $DB_HOST}}"),
+      "services.web.build.args.A has a value from an encrypted file",
+    ],
     [service("environment: [$DB_LOGIN]"), "must begin with NAME="],
     [{ ...service(""), ".env": readEncrypted("project.env").replace("17", "18") }, ".env:1: the file was changed"],
   ])("shows no secret for a mistake (%#)", async (files, words) => {

@@ -117,13 +117,8 @@ describe("bramble access", { timeout: 90_000 }, () => {
     expect(await credentials()).toContainEqual(expect.objectContaining({ id: "grant/lost", rights: "edit" }));
   });
 
-  it("warns that a namespace without Pod Security is no limit, and names the command that makes it one", async () => {
+  it("warns of a grant in one namespace only if its accounts have roles elsewhere", async () => {
     await create("/api/v1/namespaces", "yard", {});
-    expect((await voter.bramble("access grant reader --role view -n yard")).err).not.toContain("Warning");
-    const { err } = await voter.bramble("access grant first --role edit -n yard");
-    const [, remedy = ""] = /can become root on every board.* run: bramble (.*)/.exec(err) ?? [];
-    expect(err).toContain("such as a global Compose service with `ports`");
-    await succeed(remedy);
     const second = await voter.bramble("access grant second --role edit -n yard");
     expect(second).toMatchObject({ code: 0, err: expect.not.stringContaining("Warning") });
 

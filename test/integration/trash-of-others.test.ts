@@ -16,6 +16,7 @@ import { MetricRegistry } from "../../src/lib/metrics.ts";
 import { tarArchiver } from "../../src/platform/host/volumes/tar-archiver.ts";
 import type { Loose } from "../support/apiserver/test-api.ts";
 import { TestHttps } from "../support/apiserver/test-https.ts";
+import { ageTrash } from "../support/capabilities/volumes/board/age-trash.ts";
 import { volumeName } from "../support/capabilities/volumes/board/volume-bench.ts";
 import { laterClock } from "../support/capabilities/volumes/linux/copier/copy-fixture.ts";
 import { tryCopy } from "../support/capabilities/volumes/linux/copier/loopback-copy.ts";
@@ -56,7 +57,8 @@ async function putInTrash(namespace: string | undefined, bytes: number, reason =
   const directory = join(bench.disk, "former");
   fill(directory, bytes);
   const origin = namespace === undefined ? undefined : { namespace, claim: "former" };
-  await trash.put(directory, { name: "former", origin, reason, keepMs: 3_600_000 });
+  await trash.put(directory, { name: "former", origin, reason, keepMs: 30 * 24 * 3_600_000 });
+  ageTrash(trash);
 }
 
 /** The namespaces that have data in the trash after the board's next check of its disk, the newest first. */

@@ -154,7 +154,7 @@ it("brings the claims and the hostPath of one pod back from one moment", async (
   await expect.poll(() => note("saved"), patiently).toBe("");
   expect(await bramble("volume status")).toMatch(new RegExp(`trio +${path} +b2 +none +none +everything`));
 
-  await kubectl(`patch backupschedule nightly --type merge -p {"spec":{"hostPaths":["${home}/app"]}}`);
+  await bramble("backup now");
   await expect.poll(state, patiently).toContain("the fleet's state, 3 claims and 1 path are saved");
   expect(await bramble("volume status")).toMatch(new RegExp(`trio +${path} +b2 +none +\\w+ old +the changes of`));
   await note("later");

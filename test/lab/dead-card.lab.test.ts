@@ -101,7 +101,7 @@ async function applyFiles(nodeSelector: object, note: string): Promise<void> {
     apiVersion: "bramble.io/v1",
     kind: "BackupSchedule",
     metadata: { name: "nightly" },
-    spec: { repository, board, allowSystemDisk: true, secretName: "backups", suspend: true, hostPaths: [project] },
+    spec: { repository, board, allowSystemDisk: true, secretName: "backups", suspend: true },
   });
   expect(await bramble("backup now")).toContain("1 claim and 1 path are saved");
 }
@@ -155,5 +155,10 @@ it("brings the application back with its claim, its folder and the board's label
   await inPod("echo later | tee -a /claim/notes /folder/notes");
   expect(await bramble("backup restore app/shop")).toContain("application/shop restored");
   await expect.poll(readNotes, patiently).toBe(restored);
-  expect(await bramble("backup now")).toContain("1 claim and 1 path are saved");
+  const saved = await bramble("backup now");
+  expect(saved).toContain("1 claim and 1 path are saved");
+  const [later] = /\b[\da-f]{8}\b/.exec(saved) ?? [];
+  expect(await restoreFleet(`--repository ${repository} --backup ${later} --yes`)).toMatch(
+    /nothing was changed.*status [^0]/s,
+  );
 }, 1_200_000);

@@ -4,16 +4,20 @@
  *
  * @module-tag long
  */
+
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { nodeResource } from "../../src/api/kinds/node.ts";
+import { runLongCommand } from "../../src/platform/host/run-command.ts";
 import { brambleProcess, bytesToStorage } from "./bramble-process.ts";
 import { lastRelease } from "./earlier-releases.ts";
 import { upLab } from "./lab.ts";
-import { ownBuild } from "./lab-builds.ts";
+import { makeBuild, ownBuild, programOf } from "./lab-builds.ts";
 import { readinessOf } from "./lab-fleet.ts";
+import { addLabUser } from "./lab-user.ts";
 import { removeLab } from "./remove-lab.ts";
-import { Shops } from "./shop/shops.ts";
 
 const name = "test-idle-shops";
 const size = Number(process.env["BRAMBLE_FLEET_BOARDS"] || 8);
@@ -25,6 +29,14 @@ const restSeconds = 150;
 const startSeconds = 300 + 30 * size;
 /** A periodic message may fall just inside one measurement, and just outside the other. */
 const tolerance = 1.05;
+
+/** Its programs are small, because dozens of databases would leave no CPU for the boards. */
+const project = `services:
+  till: {image: "bramble/hello:1", ports: ["8081:8080"], depends_on: [db], volumes: [receipts:/receipts], deploy: {mode: global}}
+  db: {image: "bramble/hello:1", volumes: [data:/data], deploy: {mode: global}}
+  sensor: {image: "bramble/hello:1", deploy: {mode: global}}
+volumes: {data: , receipts: }
+`;
 
 interface IdleCosts {
   /** In both directions, as the mean of the boards that do not vote. */
@@ -40,8 +52,11 @@ async function measure(build: string): Promise<IdleCosts> {
   const builds = Object.fromEntries(boards.map((board) => [board, build]));
   const fleet = { boards: size, voters, builds, engines: ["podman"], systems: [], empty: true };
   const lab = await upLab({ name, ...fleet, bramble: true, say: () => {} });
-  const shops = await Shops.prepare(lab);
-  await shops.up({ build, timeoutSeconds: startSeconds });
+  const user = await addLabUser(lab, "shop");
+  writeFileSync(join(user.folder, "compose.yaml"), project);
+  const onLaptop = ["env", `--chdir=${user.folder}`, `HOME=${user.folder}`, `KUBECONFIG=${lab.kubeconfig}`] as const;
+  const up = ["compose", "up", "--wait", `--wait-timeout=${startSeconds}`];
+  await runLongCommand([...onLaptop, programOf(await makeBuild(build)), ...up]);
   await pause(restSeconds * 1_000);
 
   const read = async () => {
@@ -52,7 +67,7 @@ async function measure(build: string): Promise<IdleCosts> {
     }
     const atMs = performance.now();
     const written = boards.map((board) => bytesToStorage(brambleProcess(name, board)));
-    const { resourceVersion } = await shops.user.client.list(nodeResource);
+    const { resourceVersion } = await user.client.list(nodeResource);
     return { bytes, atMs, written, revision: Number(resourceVersion) };
   };
   const before = await read();
@@ -60,7 +75,7 @@ async function measure(build: string): Promise<IdleCosts> {
   const after = await read();
   // A board that has lost its voter is quiet, too.
   expect([...((await readinessOf(lab.record))?.values() ?? [])]).toEqual(boards.map(() => true));
-  await shops.user.readyPods(3 * size);
+  await user.readyPods(3 * size);
   await lab.down();
 
   const written = boards.map((board, at) => [board, Number(after.written[at]) - Number(before.written[at])] as const);

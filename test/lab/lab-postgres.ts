@@ -14,8 +14,10 @@ interface PostgresOptions {
   readonly claimAnnotations?: Readonly<Record<string, string>>;
   /** An image in a registry, and the Secret for pulling it. */
   readonly pulled?: { readonly image: string; readonly secret: string };
-  /** `Recreate` by default. */
-  readonly strategy?: "RollingUpdate";
+  /** Of the Deployment; `postgres` by default. */
+  readonly name?: string;
+  /** Runs instead of the image's command. */
+  readonly script?: string;
 }
 
 interface Comparison {
@@ -48,9 +50,10 @@ export async function loadPostgresImage(lab: Lab, name?: string, script?: string
   await lab.load(archive);
 }
 
-/** Returns the claim `data` and the Deployment `postgres`, without a namespace. */
+/** Returns the claim `data` and a Deployment that names no strategy, without a namespace. */
 export function buildPostgres({ endpoint }: Ledger, options: PostgresOptions): readonly object[] {
-  const labels = { app: "postgres" };
+  const { name = "postgres" } = options;
+  const labels = { app: name };
   const env = [
     { name: "LEDGER", value: `${endpoint.host} ${endpoint.port}` },
     { name: "BOARD", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } },
@@ -59,13 +62,14 @@ export function buildPostgres({ endpoint }: Ledger, options: PostgresOptions): r
   const nodeAffinity = {
     requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
   };
-  const { pulled, strategy = "Recreate" } = options;
+  const { pulled, script } = options;
+  const command = script && ["sh", "-c", script];
   const image = pulled?.image ?? postgresImageName;
   const pod = {
     imagePullSecrets: pulled && [{ name: pulled.secret }],
     affinity: { nodeAffinity },
     containers: [
-      { name: "postgres", image, volumeMounts: [{ name: "data", mountPath: "/data" }] },
+      { name: "postgres", image, command, volumeMounts: [{ name: "data", mountPath: "/data" }] },
       { name: "writer", image, command: ["sh", "-c", writer], env },
     ],
     volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }],
@@ -80,9 +84,8 @@ export function buildPostgres({ endpoint }: Ledger, options: PostgresOptions): r
     {
       apiVersion: "apps/v1",
       kind: "Deployment",
-      metadata: { name: "postgres", annotations: options.annotations },
+      metadata: { name, annotations: options.annotations },
       spec: {
-        strategy: { type: strategy },
         selector: { matchLabels: labels },
         template: { metadata: { labels }, spec: pod },
       },

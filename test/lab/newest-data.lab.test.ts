@@ -6,6 +6,7 @@
  */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
 import { findCondition } from "../../src/api/meta/condition.ts";
@@ -22,6 +23,7 @@ import {
   compareWithLedger,
   loadPostgres,
   loadPostgresImage,
+  slowServer,
 } from "./lab-postgres.ts";
 import { boardNamed } from "./lab-record.ts";
 import { trustRegistry } from "./lab-registry.ts";
@@ -96,7 +98,7 @@ it("an automatic update that ruins the data and crashes is undone with the data"
     );
     const pulled = { image: `${registry.host}/farm/db:1.0.0`, secret: "farm" };
     const annotations = { "bramble.io/updates": "patch" };
-    await user.create(...buildPostgres(ledger, { boards: [board], pulled, annotations, strategy: "RollingUpdate" }));
+    await user.create(...buildPostgres(ledger, { boards: [board], pulled, annotations }));
   }
   for (const database of updated) expect(await listMissingRows(database)).toEqual([]);
 
@@ -110,6 +112,31 @@ it("an automatic update that ruins the data and crashes is undone with the data"
     await user.leave();
   }
 });
+
+it("a Deployment without a strategy keeps its rows through ten updates and a renaming", async () => {
+  const database = await addDatabase("ten-updates", "b3");
+  using ledger = database.ledger;
+  const { user } = database;
+  const build = (name: string) => buildPostgres(ledger, { boards: [database.board], name, script: slowServer });
+  const expectOnlyWriter = async (name: string) => {
+    await user.kubectl(`rollout status deployment/${name} --timeout=120s`);
+    expect(await listMissingRows(database)).toEqual([]);
+    expect(await user.kubectl(`logs deployment/${name} -c postgres`)).not.toContain("second writer");
+  };
+  await user.create(...build("db"));
+  await expectOnlyWriter("db");
+  for (let version = 1; version <= 10; version += 1) {
+    await user.kubectl(`set env deployment/db -c postgres VERSION=${version}`);
+    await expectOnlyWriter("db");
+  }
+  // The old name goes only after the new one has waited longer than a pod takes to start.
+  await user.create(...build("store").slice(1));
+  await eventually(async () => expect(await user.kubectl("get pods -l app=store")).toContain("store-"));
+  await pause(20_000);
+  await user.kubectl("delete deployment db");
+  await expectOnlyWriter("store");
+  await user.leave();
+}, 600_000);
 
 it("a renamed Compose service starts after the end of the old one, and keeps its rows", async () => {
   const database = await addDatabase("renamed", "b2");
@@ -135,7 +162,7 @@ it("a renamed Compose service starts after the end of the old one, and keeps its
 });
 
 it("a restore of the fleet goes on with the claims that have moved since the backup", async () => {
-  // A claim that goes during the backup would fail it.
+  // A claim that goes before its turn in the backup would fail it.
   await eventually(
     async () => expect(await lab.kubectl(["get", "namespaces"])).not.toContain("Terminating"),
     timeoutMs,

@@ -1,4 +1,5 @@
 /** Runs a container's `postStart` and `preStop` hooks. */
+
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { delay } from "../../lib/clock.ts";
@@ -8,6 +9,7 @@ import { fetchHttpStatus, runProbeAction } from "../probes/probe-action.ts";
 import type { ProbeOutcome } from "../probes/probe-loop.ts";
 import { firstHookResult, type HookCommand, type HookName } from "./pod-hooks.ts";
 import { podFieldValues } from "./pod-mounts.ts";
+import { execCommand, type RunningContainer } from "./secret-command.ts";
 
 export interface HookLimits {
   /** Infinite for a hook without a time limit. */
@@ -38,7 +40,12 @@ export async function runHook(
     if (hook.exec !== undefined) {
       const replaced = firstHookResult(hooks, (each) => each.listHookCommands?.(pod, container, name));
       const commands = replaced ?? [{ command: hook.exec.command ?? [] }];
-      return await runCommands(commands, containerId, { timeoutMs, signal }, context);
+      return await runCommands(
+        commands,
+        { pod, name: container.name, id: containerId },
+        { timeoutMs, signal },
+        context,
+      );
     }
     if (hook.httpGet !== undefined) {
       // Any answer counts as success, because the container has received the request.
@@ -55,14 +62,15 @@ export async function runHook(
 /** Runs the commands one after another, within one time limit, until one fails. */
 async function runCommands(
   commands: readonly HookCommand[],
-  containerId: string,
+  container: RunningContainer,
   { timeoutMs, signal }: HookLimits,
-  { clock, runtime }: AgentContext,
+  context: AgentContext,
 ): Promise<ProbeOutcome> {
+  const { clock } = context;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   let leftMs = timeoutMs;
   for (const { command, ...settings } of commands) {
-    const { exitCode, output } = await runtime.exec(containerId, command, leftMs, signal, settings);
+    const { exitCode, output } = await execCommand(context, container, command, leftMs, signal, settings);
     if (exitCode !== 0) return { ok: false, message: output.trim() || `command ended with ${exitCode}` };
     leftMs = Math.max(1, Math.round(deadlineMs - clock.monotonicMs()));
   }

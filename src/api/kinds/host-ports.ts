@@ -9,6 +9,8 @@ export interface HostPort {
   /** One of the board's addresses; undefined for all of them. */
   readonly address: string | undefined;
   readonly podPort: number;
+  /** Set if the pod asks for all addresses in so many words, and so for clients from the internet over IPv6. */
+  readonly isPublic?: true;
 }
 
 /** Lists the host ports of a pod. With `hostNetwork`, every container port counts as a host port. */
@@ -17,6 +19,8 @@ export function hostPortsOf({ spec }: Pick<Pod, "spec">): readonly HostPort[] {
   return ports.flatMap(({ protocol, hostPort, hostIP, containerPort }) => {
     const port = hostPort ?? (spec.hostNetwork === true ? containerPort : 0);
     const address = hostIP === "" || hostIP === "0.0.0.0" ? undefined : hostIP;
-    return port > 0 ? [{ protocol, port, address, podPort: containerPort }] : [];
+    return port > 0
+      ? [{ protocol, port, address, podPort: containerPort, ...(hostIP === "0.0.0.0" && { isPublic: true }) }]
+      : [];
   });
 }

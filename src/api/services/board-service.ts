@@ -81,6 +81,13 @@ export interface BoardService {
   readonly endpoints: readonly BoardServiceEndpoint[];
 }
 
+/** Whether the Service admits everybody in so many words. Only then do all boards serve it to the internet. */
+export function isPublicService({ sourceRanges }: BoardService): boolean {
+  return sourceRanges.includes(allClients);
+}
+
+export const allClients = "0.0.0.0/0";
+
 /** An incremental update of the Services. The first update contains all of them. Keys are `<namespace>/<name>`. */
 export interface BoardServiceChange {
   readonly upserts: readonly BoardService[];

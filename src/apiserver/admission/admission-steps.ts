@@ -6,6 +6,7 @@ import { requireSignerRight, setRequester } from "../authorization/certificates/
 import { restrictNode } from "../authorization/node/restrict-node.ts";
 import { preventEscalation } from "../authorization/rbac/prevent-escalation.ts";
 import type { AdmissionContext } from "./admission.ts";
+import { checkAuthor } from "./author-security.ts";
 import { checkPolicyTypes } from "./check-policy-types.ts";
 import { checkClaimExpansion } from "./claim-expansion.ts";
 import { defaultStorageClass } from "./default-storage-class.ts";
@@ -60,6 +61,7 @@ export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext[
       createDefaultAccount,
       checkOneDefault,
       checkPodSecurity,
+      checkAuthor,
       checkClaimExpansion,
       ...added.flatMap(({ validate = [] }) => validate),
       enforceLimitRanges,

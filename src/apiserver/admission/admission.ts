@@ -21,6 +21,8 @@ export interface AdmissionContext {
   /** The store of all kinds but events. */
   readonly fleet: ObjectStore;
   readonly builtInKinds: KindTable;
+  /** Lists all served kinds, also custom ones, in all their versions. */
+  readonly listKinds: () => Promise<readonly AnyResource[]>;
   readonly members: () => readonly Member[];
   readonly access: Access;
   readonly clock: Clock;

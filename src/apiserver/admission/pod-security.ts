@@ -76,7 +76,7 @@ async function checkPodTemplate(context: AdmissionContext, request: Submitted, t
 }
 
 /** Returns the pod template of a workload, a CronJob or a PodTemplate. */
-function templateOf(object: object): unknown {
+export function templateOf(object: object): unknown {
   const spec = getProperty(object, "spec");
   return (
     getProperty(spec, "template") ??

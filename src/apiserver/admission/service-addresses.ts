@@ -7,7 +7,7 @@ import { findFixedLanAddress } from "../../api/services/fixed-addresses.ts";
 import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
 import { servicePortKeys } from "../../api/services/service-port-keys.ts";
 import { type ObjectStore, readCollection } from "../storage/object-store.ts";
-import { forKind, type Submitted } from "./admission.ts";
+import { type AdmissionContext, forKind, type Submitted } from "./admission.ts";
 import { hasRight } from "./has-right.ts";
 
 /** Requires a permission for each new external IP or port, because boards forward any IP, even a router's. */
@@ -37,26 +37,37 @@ export const protectServedPorts = forKind(isService, async (context, request, se
   const old = storedService(request);
   const oldPorts = new Set(old?.spec.type === "LoadBalancer" ? servicePortKeys(old) : []);
   const added = servicePortKeys(service).filter((port) => !oldPorts.has(port));
-  if (added.length === 0 || (await hasRight(context, request, { verb: "update", group: "", resource: "services" })))
-    return undefined;
-  const served = await readServedPorts(context.fleet, request.namespace, balancerAddressesOf(old));
-  const taken = added.find((port) => served.has(port));
-  if (taken === undefined) return undefined;
+  if (added.length > 0 && !(await hasRight(context, request, { verb: "update", group: "", resource: "services" })))
+    await refuseServedPorts(context, request, added, balancerAddressesOf(old));
+  return undefined;
+});
+
+/** Throws `ApiError` if one of the ports, such as `80/TCP`, is served at those addresses for others than this namespace. */
+export async function refuseServedPorts(
+  { fleet }: AdmissionContext,
+  request: Submitted,
+  ports: readonly string[],
+  addresses: readonly string[] | "boards",
+): Promise<void> {
+  if (ports.length === 0) return;
+  const served = await readServedPorts(fleet, request.namespace, addresses);
+  const taken = ports.find((port) => served.has(port));
+  if (taken === undefined) return;
   const why = `port ${taken} is in use by the Ingresses or by a Service of another namespace: choose another port`;
   throw ApiError.forbidden(request.resource, request.name, why);
-});
+}
 
 /** Returns the NodePorts of other namespaces, and the ports that they and the Ingresses use at the Service's addresses. */
 async function readServedPorts(
   fleet: ObjectStore,
   namespace: string | undefined,
-  own: readonly string[],
+  own: readonly string[] | "boards",
 ): Promise<ReadonlySet<string>> {
   const services = (await readCollection(fleet, serviceResource, undefined)).map(({ object }) => object);
   const nodes = (await readCollection(fleet, nodeResource, undefined)).map(({ object }) => object).filter(isNode);
   const ofBoards = nodes.flatMap(({ status }) => status.addresses ?? []).map(({ address }) => address);
   // A Service that has one board's address holds its ports on all boards.
-  const isOnBoards = own.some((address) => ofBoards.includes(address));
+  const isOnBoards = own === "boards" || own.some((address) => ofBoards.includes(address));
   const addresses = new Set(isOnBoards ? ofBoards : own);
   const others = services.filter(isService).filter(({ metadata }) => metadata.namespace !== namespace);
   const nodePorts = others

@@ -24,6 +24,9 @@ const revokedUserPrefix: StoreKey = `${certificatesPrefix}revoked-users/`;
 /** Present once the fleet was restored or recovered: its state may lack revocations. */
 const restoredKey: StoreKey = `${certificatesPrefix}restored`;
 
+/** As the name of a revoked user. */
+const everyUser = "*";
+
 const recordSchema = z.object({
   user: z.string(),
   groups: z.array(z.string()),
@@ -90,7 +93,7 @@ export async function recordCertificate(
   const unneeded = listUnneededRecords(state, epochMs(clock.now())).filter((each) => each.key !== key);
   // This voter may lag, so the store itself must check that neither the key nor its user has been revoked.
   const absent = [removedBoardKey(key)];
-  if (!origin.isNew && former === undefined) absent.push(revokedUserKey(record.user));
+  if (!origin.isNew && former === undefined) absent.push(revokedUserKey(record.user), revokedUserKey(everyUser));
   const unchanged = origin.isNew ? [] : [{ key: storeKey, modRevision: stored?.modRevision ?? revision(0) }];
   const { kind } = await store.transact({
     compares: [...absent.map((each) => ({ key: each, modRevision: revision(0) })), ...unchanged],
@@ -143,6 +146,21 @@ export async function endRenewals(reader: StoreReader): Promise<readonly Mutatio
   ];
 }
 
+/** Returns the changes that revoke every certificate of a person, also those that the restored state does not know. */
+export async function revokeAllCertificates(reader: StoreReader, nowMs: number): Promise<readonly Mutation[]> {
+  const { records } = await readCertificateState(reader);
+  return [...records.keys().map(removedBoardKey), revokedUserKey(everyUser)].map((key) => putRevocation(key, nowMs));
+}
+
+/** Whether the user's certificates are refused unless they are recorded. */
+export function isUserRevoked({ revokedUsers }: CertificateState, user: string): boolean {
+  return revokedUsers.has(user) || revokedUsers.has(everyUser);
+}
+
+function putRevocation(key: StoreKey, nowMs: number): Mutation {
+  return { type: "put", key, value: JSON.stringify({ revokedAt: new Date(nowMs).toISOString() }) };
+}
+
 /** Returns the change that records the certificate which a restore has signed for its voter. */
 export function recordRestoredAdministrator(certificate: X509Certificate, voter: string, nowMs: number): Mutation {
   const record = updateRecord(undefined, certificate, { isNew: true, voter }, nowMs);
@@ -185,8 +203,7 @@ export async function listCertificates(
 export async function revokeCertificates({ store, clock }: RecordOptions, body: unknown): Promise<{ keys: string[] }> {
   const asked = revocationSchema.safeParse(body).data;
   if (asked === undefined) throw ApiError.badRequest("the request must name a certificate's key, or a user");
-  const value = JSON.stringify({ revokedAt: new Date(epochMs(clock.now())).toISOString() });
-  const put = (key: StoreKey): Mutation => ({ type: "put", key, value });
+  const put = (key: StoreKey) => putRevocation(key, epochMs(clock.now()));
   const isAsked = ({ key, user }: CertificateRecord) => ("key" in asked ? key === asked.key : user === asked.user);
   // Mark the user first, so that no old certificate is recorded after the records have been read.
   if ("user" in asked) await store.transact({ compares: [], mutations: [put(revokedUserKey(asked.user))] });

@@ -16,6 +16,7 @@ import {
   certificatesPrefix,
   isAdministrator,
   isRenewable,
+  isUserRevoked,
   type RecordOptions,
   readCertificateState,
   recordCertificate,
@@ -48,7 +49,7 @@ export class ClientCertificates {
     this.#removed = removed;
     this.#clock = clock;
     this.#log = log;
-    removed.onAdded = () => this.onChange();
+    removed.listeners.add(() => this.onChange());
   }
 
   /** Whether the connection is accepted. Refuses revoked certificates, removed boards and revoked users. */
@@ -128,7 +129,7 @@ export class ClientCertificates {
   }
 
   #isOfRevokedUser(certificate: X509Certificate): boolean {
-    return this.#state.revokedUsers.has(subjectOf(certificate).user);
+    return isUserRevoked(this.#state, subjectOf(certificate).user);
   }
 
   async #record(

@@ -10,6 +10,7 @@ import { removedBoardKey, revokedReason } from "../joining/removed-boards.ts";
 import {
   isAdministrator,
   isRenewable,
+  isUserRevoked,
   readCertificateState,
   recordCertificate,
   subjectOf,
@@ -56,8 +57,8 @@ async function requireRenewable({ store }: RenewOptions, certificate: X509Certif
   await store.readBarrier();
   const state = await readCertificateState(store.reader);
   const record = state.records.get(key);
-  const isUserRevoked = record === undefined && state.revokedUsers.has(subject.user);
-  if (isUserRevoked || (await store.reader.get(removedBoardKey(key))) !== undefined) throw refusal(revokedReason);
+  const isOfRevokedUser = record === undefined && isUserRevoked(state, subject.user);
+  if (isOfRevokedUser || (await store.reader.get(removedBoardKey(key))) !== undefined) throw refusal(revokedReason);
   if (isRenewable(record ?? subject, state)) return;
   const day = formatDay(certificate.validToDate.getTime());
   throw refusal(

@@ -44,8 +44,8 @@ export function markRemoved(publicKeySha256: string, node: string, nowMs: number
 }
 
 export class RemovedBoards {
-  /** Called when a key is added. */
-  onAdded = () => {};
+  /** These are called when a key is added. */
+  readonly listeners = new Set<() => void>();
   readonly #keys = new Set<string>();
   readonly #connections = new Map<string, Map<TLSSocket, () => void>>();
 
@@ -76,7 +76,11 @@ export class RemovedBoards {
     if (this.#keys.has(key)) return;
     this.#keys.add(key);
     this.disconnect(key);
-    this.onAdded();
+    for (const listener of this.listeners) listener();
+  }
+
+  list(): readonly string[] {
+    return [...this.#keys];
   }
 
   has(key: string): boolean {

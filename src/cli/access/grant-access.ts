@@ -2,7 +2,6 @@
 import { namespaceResource } from "../../api/kinds/namespace.ts";
 import { clusterRoleResource } from "../../api/kinds/rbac/cluster-role.ts";
 import { roleResource } from "../../api/kinds/rbac/role.ts";
-import { enforcesPodSecurity } from "../../api/rules/pod-security/namespace-policies.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { createSender } from "../../client/reply.ts";
 import { hostOf } from "../../lib/endpoint.ts";
@@ -74,20 +73,9 @@ async function listWarnings(client: ApiClient, { kind, name, namespace }: HeldRo
   const warnings = [checkRoleReach(name, rules ?? [], namespace)];
   if (namespace !== undefined) {
     const bindings = await listBindings(createSender(client.transport));
-    warnings.push(await findPodSecurityWarning(client, namespace), describeWiderRights(bindings, namespace));
+    warnings.push(describeWiderRights(bindings, namespace));
   }
   return warnings.filter((warning) => warning !== undefined);
-}
-
-/** A role in one namespace keeps its holder in that namespace only if privileged pods are refused there. */
-async function findPodSecurityWarning(client: ApiClient, namespace: string): Promise<string | undefined> {
-  const { metadata } = await client.get(namespaceResource, { name: namespace });
-  if (enforcesPodSecurity(metadata.labels)) return undefined;
-  return (
-    `anyone who may create pods in ${namespace} can become root on every board, and so control the whole fleet. ` +
-    "The level baseline prevents that, but refuses new pods with host paths or host ports, such as a global Compose service with `ports`. To set it, run: " +
-    `bramble label namespace ${namespace} --overwrite pod-security.kubernetes.io/enforce=baseline`
-  );
 }
 
 /** Finds the role by name. A Role of the namespace takes precedence over a ClusterRole of the same name. */

@@ -179,7 +179,6 @@ describe("an application with several services", () => {
     ["volume verify app/kiosk", "kiosk has no claim"],
     ["values set app/kiosk GREETING=hi --board b1 --board b2", "one board here"],
     ["values set app/kiosk NEW=1 --board b1", "choose one of db, screen with -c"],
-    ["values set app/kiosk GREETING=hi SIZE=2 --board b1 --secret", "not in a Secret"],
   ])("refuses `%s`, and changes nothing", async (line, why) => {
     const before = await readWorkload("kiosk/daemonsets/screen");
     expect(await bramble(line)).toMatchObject({ code: 1, out: "", err: expect.stringContaining(why) });
@@ -214,7 +213,7 @@ describe("an application with several services", () => {
 
 describe("a variable of a Compose file", () => {
   const shown = async (board: string) =>
-    (await bramble(`values show app/kiosk --board ${board}`)).out
+    (await bramble(`values show app/kiosk --show-secrets --board ${board}`)).out
       .match(/(GREETING|SIZE) +\S+/g)
       ?.join()
       .replace(/ +/g, "=");

@@ -4,11 +4,12 @@ import { ApiError } from "../../api/api-error.ts";
 import { type Deployment, deploymentResource } from "../../api/kinds/apps/deployment.ts";
 import { type ReplicaSet, replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
+import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { isPodFinished } from "../../api/kinds/pod-state.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { revisionKey } from "../../api/rules/deployment/names.ts";
-import { endsWritersFirst } from "../../api/rules/one-writer.ts";
+import { endsWritersFirst, withOneWriter, withRecreateStrategy } from "../../api/rules/one-writer.ts";
 import { withSuccessorWait } from "../../api/rules/successor-wait.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
@@ -32,6 +33,7 @@ import { type DeploymentPlan, type DeploymentSnapshot, planDeployment } from "./
 import { selectsReplicaSet, watchForRecreate } from "./recreate-watches.ts";
 import { listReplacements } from "./replacements.ts";
 import { ReplicaSetWriter } from "./replica-set-writer.ts";
+import { splitCurrentAndOldSets } from "./revisions.ts";
 import { RolloutTimes } from "./rollout-times.ts";
 import { statusAfterFailedCreation } from "./status.ts";
 
@@ -41,6 +43,7 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
   const sets = informers.for(replicaSetResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
+  const volumeClaims = informers.for(persistentVolumeClaimResource).cache;
   const setsByController = sets.cache.indexBy(indexByControllerUid);
   const orphans = sets.cache.indexBy(orphansByNamespace);
   const podsByController = pods.cache.indexBy(indexByControllerUid);
@@ -69,7 +72,11 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
       deployment,
       present.map(({ spec }) => spec.template),
     );
-    const planned = isUpdatedByFleet ? withRecreateStrategy(deployment) : deployment;
+    const { current, old } = splitCurrentAndOldSets(deployment, owned);
+    // An overlap that has begun goes on, because the old pod may be the only one that works.
+    const overlaps = Boolean(current?.spec.replicas) && old.some(({ spec }) => spec.replicas > 0);
+    const asWritten = overlaps ? deployment : withOneWriter(deployment, volumeClaims);
+    const planned = isUpdatedByFleet ? withRecreateStrategy(deployment) : asWritten;
     const gate = gates?.deployment(planned, owned);
     if (gate === "pending") return done;
     const isRecreated = planned.spec.strategy.type === "Recreate";
@@ -194,8 +201,4 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
 function planWithBusyPods(snapshot: DeploymentSnapshot, busyPods: readonly Pod[]): DeploymentPlan {
   const keepsOldPods = busyPods.length > 0 && snapshot.deployment.spec.strategy.type === "Recreate";
   return { ...planDeployment({ ...snapshot, stalledMs: 0, keepsOldPods, busyPods }), isMoving: true };
-}
-
-function withRecreateStrategy(deployment: Deployment): Deployment {
-  return { ...deployment, spec: { ...deployment.spec, strategy: { type: "Recreate" } } };
 }

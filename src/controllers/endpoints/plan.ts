@@ -1,16 +1,15 @@
 /** Computes the Endpoints of a Service with a selector, for clients that do not read EndpointSlices. */
+
 import type { EndpointSubset, Endpoints } from "../../api/kinds/endpoints.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import { findCondition } from "../../api/meta/condition.ts";
+import { managedByLabel, managedByThis } from "../../api/services/endpoints-labels.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { headlessLabel } from "../endpoint-slice/plan.ts";
 import { lastChangeAnnotation } from "../endpoint-slice/slice-changes.ts";
 import { buildSubsets, truncateSubsets } from "./subsets.ts";
 
-/** The label of Endpoints that the controller writes. Such Endpoints are deleted together with their Service. */
-export const managedByLabel = "endpoints.kubernetes.io/managed-by";
-export const managedByThis = "endpoint-controller";
 const overCapacityAnnotation = "endpoints.kubernetes.io/over-capacity";
 /** Kubernetes' limit on the addresses in one Endpoints object. EndpointSlices still contain all addresses. */
 const addressesMax = 1000;

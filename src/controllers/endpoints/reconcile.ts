@@ -2,8 +2,10 @@
  * Keeps the Endpoints of every Service with a selector up to date. Endpoints of other Services belong to the people who
  * wrote them.
  */
+
 import { type Endpoints, endpointsResource } from "../../api/kinds/endpoints.ts";
 import { type Service, serviceResource } from "../../api/kinds/service.ts";
+import { managedByLabel, managedByThis } from "../../api/services/endpoints-labels.ts";
 import { hasSelector } from "../../api/services/service-endpoint.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
@@ -13,7 +15,7 @@ import { parseObjectKey } from "../../client/object-cache.ts";
 import { isAlreadyExists, isConflict, isNamespaceTerminating, isNotFound } from "../../client/refusal.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { followSelectedPods } from "../selected-pods.ts";
-import { managedByLabel, managedByThis, planEndpoints } from "./plan.ts";
+import { planEndpoints } from "./plan.ts";
 
 /** The delay that batches changes into one write. It does no harm, because boards do not read Endpoints. */
 const gatherMs = 100;

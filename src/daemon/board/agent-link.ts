@@ -1,3 +1,4 @@
+import { recordOf } from "../../apiserver/joining/board-record.ts";
 import type { Board } from "../../platform/board/board.ts";
 import type { HomeLink } from "../../platform/board/board-part.ts";
 import { randomHex } from "../../platform/host/secure-random.ts";
@@ -30,5 +31,6 @@ export function openAgentLink(board: Board): HomeLink {
       credentials: () => credentials.current,
       onUnknownCa: createRekeyDetector(board),
     });
-  return new SharedAgentLink({ ...options, start: randomHex(16), ...shared });
+  const keySha256 = recordOf(credentials.current.certificatePem).publicKeySha256;
+  return new SharedAgentLink({ ...options, start: randomHex(16), keySha256, ...shared });
 }

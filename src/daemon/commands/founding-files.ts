@@ -12,7 +12,7 @@ type Identity = FleetFiles["identity"];
 export interface Founder
   extends Pick<
     Identity,
-    "fleet" | "node" | "address" | "ports" | "podCidr" | "serviceCidr" | "sharedBroker" | "labels"
+    "fleet" | "node" | "address" | "ports" | "podCidr" | "serviceCidr" | "sharedBroker" | "labels" | "restoredBackup"
   > {
   readonly voterId: VoterId;
   /** Whether the Raft log starts empty; in a restored fleet it starts from the snapshot. */

@@ -4,6 +4,7 @@ import { X509Certificate } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { endRenewals, recordRestoredAdministrator } from "../../apiserver/authentication/certificate-records.ts";
+import { endCredentials } from "../../apiserver/authentication/end-credentials.ts";
 import { type EncryptionKey, parseKeyring } from "../../apiserver/encryption/keyring.ts";
 import { decryptValue, keyIdOf } from "../../apiserver/encryption/value-cipher.ts";
 import { boardRecordKey, recordOf } from "../../apiserver/joining/board-record.ts";
@@ -33,13 +34,14 @@ interface NewVoter {
   readonly node: string;
   readonly address: string;
   readonly voterId: VoterId;
+  readonly restoredBackup: string | undefined;
 }
 
 /** Restores the fleet. Throws `UsageError`, and creates nothing, if the file is damaged or the fleet is still running. */
 export async function restoreFleet(
   options: RestoreOptions,
   progress: (line: string) => void,
-  { title = options.path, amend = amendSnapshot }: StateSource = {},
+  { title = options.path, amend = amendSnapshot, backup }: StateSource = {},
 ): Promise<RestoredFleet> {
   const { dataDir, path, ports } = options;
   const directory = new FleetDirectory(dataDir);
@@ -49,7 +51,13 @@ export async function restoreFleet(
   const keys = encryptionKeys === undefined ? [] : parseKeyring(encryptionKeys);
   progress(`${title} is valid: the fleet ${header.fleet} at revision ${header.revision}, saved ${header.time}`);
   const { node, address } = describeBoard(options, thisMachine);
-  const voter: NewVoter = { fleet: options.fleet ?? header.fleet, node, address, voterId: newVoterId(node) };
+  const voter: NewVoter = {
+    fleet: options.fleet ?? header.fleet,
+    node,
+    address,
+    voterId: newVoterId(node),
+    restoredBackup: backup,
+  };
   if (voter.fleet === header.fleet) {
     // Voters may have moved since the snapshot was taken.
     await requireFleetNotRunning(header, await findApiServersOnLan(address, header, ports.api));
@@ -72,6 +80,7 @@ export async function restoreFleet(
         return [
           { type: "put", key: boardRecordKey(node), value: record },
           ...(await endRenewals(reader)),
+          ...(await endCredentials(reader, keys, Date.now())),
           recordRestoredAdministrator(new X509Certificate(certificatePem), node, Date.now()),
           ...(await amend(reader, node, keys)),
           ...(await recordRestore(reader, "restored", node, systemClock)),

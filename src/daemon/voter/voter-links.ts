@@ -48,7 +48,16 @@ export async function openVoterLinks(
   const shared = sharedBrokerOf(board);
   if (shared !== undefined) {
     const own = { self: id, address: `${address}:${ports.mqtt}`, start: randomHex(16) };
-    const link = new SharedVoterLink({ fleet, ...own, clock, random, logger, ...shared });
+    const link = new SharedVoterLink({
+      fleet,
+      ...own,
+      clock,
+      random,
+      logger,
+      ...shared,
+      removedKeys: () => removed.list(),
+    });
+    removed.listeners.add(() => link.reannounce());
     const forget = credentials.onChange(() => link.reannounce());
     return {
       transport: link,

@@ -98,7 +98,8 @@ export function planIpv6Ports(
   return Array.from(Map.groupBy(atBoard, portKey)).flatMap(([key, ofPort]) => {
     const published = ofPort.find(({ subject, address }) => subject.kind === "Service" || address === undefined);
     if (published === undefined || contested.has(key) || !ofPort.every(admitsAll)) return [];
-    return [{ protocol: published.protocol, port: published.port }];
+    const { protocol, port, isPublic } = published;
+    return [{ protocol, port, ...(isPublic && { isPublic }) }];
   });
 }
 

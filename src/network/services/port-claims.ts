@@ -1,6 +1,6 @@
 /** The ports that Services and pods ask for on the board's own addresses. Each is forwarded only once it is granted. */
 import type { HostPort } from "../../api/kinds/host-ports.ts";
-import type { BoardService } from "../../api/services/board-service.ts";
+import { type BoardService, isPublicService } from "../../api/services/board-service.ts";
 import type { Elements } from "../element-table/ports.ts";
 import type { RefusalSubject } from "../kernel-support/ports.ts";
 import type { ForwardingRules } from "./forwarding-rules.ts";
@@ -9,6 +9,8 @@ import { isOnAllAddresses } from "./service-elements.ts";
 export interface BoardPort {
   readonly protocol: "TCP" | "UDP";
   readonly port: number;
+  /** Set if clients outside the LAN may connect over IPv6. */
+  readonly isPublic?: true;
 }
 
 export interface PortClaim extends BoardPort {
@@ -43,6 +45,7 @@ export function serviceClaims(
   { keptPorts, isPodAddress }: ForwardingRules,
 ): readonly PortClaim[] {
   const { endpoints, externalIPs, loadBalancerIPs, sourceRanges, externalLocal } = service;
+  const isPublic = isPublicService(service);
   const isAtBoard = [...externalIPs, ...loadBalancerIPs].includes(boardAddress);
   // A listener for IPv6 would keep the Service's next pod with `hostNetwork` from starting on this board.
   const hostNetworkPorts = endpoints
@@ -55,9 +58,10 @@ export function serviceClaims(
       .flatMap(({ address, ports }) =>
         ports.filter((each) => each.name === name).map((each) => ({ address, port: each.port })),
       );
-    const answersAll = sourceRanges.length === 0 && (externalLocal ? targets : endpoints).length > 0;
+    const answersAll = (isPublic || sourceRanges.length === 0) && (externalLocal ? targets : endpoints).length > 0;
     const toClaim = (port: number, address: string | undefined): PortClaim => {
-      return { subject, protocol, port, address, targets, isOpen: answersAll && !hostNetworkPorts.includes(port) };
+      const isOpen = answersAll && !hostNetworkPorts.includes(port);
+      return { subject, protocol, port, address, targets, isOpen, ...(isPublic && { isPublic }) };
     };
     const claims: PortClaim[] = [];
     if (isAtBoard) for (const address of [boardAddress, ...further]) claims.push(toClaim(port, address));
@@ -71,11 +75,13 @@ export function serviceClaims(
 
 export function hostPortClaims(uid: string, podAddress: string, ports: readonly HostPort[]): readonly PortClaim[] {
   return ports.flatMap((hostPort): readonly PortClaim[] => {
-    const { protocol, port, podPort } = hostPort;
+    const { protocol, port, podPort, isPublic } = hostPort;
     if (protocol === "SCTP") return [];
     const address = isOnAllAddresses(hostPort) ? undefined : hostPort.address;
     const targets = [{ address: podAddress, port: podPort }];
-    return [{ subject: { kind: "Pod", uid }, protocol, port, address, targets, isOpen: true }];
+    return [
+      { subject: { kind: "Pod", uid }, protocol, port, address, targets, isOpen: true, ...(isPublic && { isPublic }) },
+    ];
   });
 }
 

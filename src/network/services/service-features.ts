@@ -2,7 +2,7 @@
  * The optional parts of the Services' table. A part is in the kernel only while an object uses it, and is left out if the
  * kernel refuses it.
  */
-import type { BoardService } from "../../api/services/board-service.ts";
+import { type BoardService, isPublicService } from "../../api/services/board-service.ts";
 
 export const serviceFeatures = [
   "rejection",
@@ -36,12 +36,12 @@ export const serviceFeatureEffects: Readonly<Record<ServiceFeature, string>> = {
 
 /** The features that the Service uses, besides the common ones. */
 export function featuresUsedBy(service: BoardService): ServiceFeatures {
-  const { ports, externalLocal, affinitySeconds, sourceRanges, loadBalancerIPs } = service;
+  const { ports, externalLocal, affinitySeconds, loadBalancerIPs } = service;
   const uses: Partial<Record<ServiceFeature, boolean>> = {
     boardPorts: ports.some(({ nodePort }) => nodePort !== undefined),
     externalLocal,
     affinity: affinitySeconds !== undefined,
-    sourceRanges: sourceRanges.length > 0 && loadBalancerIPs.length > 0,
+    sourceRanges: limitsClients(service) && loadBalancerIPs.length > 0,
     sctp: ports.some(({ protocol }) => protocol === "SCTP"),
     allPorts: service.allPorts !== undefined,
   };
@@ -51,7 +51,7 @@ export function featuresUsedBy(service: BoardService): ServiceFeatures {
 /** Returns the Service without the refused features. A restriction that cannot be enforced fails closed. */
 export function withoutFeatures(service: BoardService, refused: Pick<ServiceFeatures, "has">): BoardService {
   const { ports, externalIPs, loadBalancerIPs } = service;
-  const isClosed = refused.has("sourceRanges") && service.sourceRanges.length > 0;
+  const isClosed = refused.has("sourceRanges") && limitsClients(service);
   return {
     ...service,
     ports: ports
@@ -65,4 +65,8 @@ export function withoutFeatures(service: BoardService, refused: Pick<ServiceFeat
       externalIPs: externalIPs.filter((address) => !loadBalancerIPs.includes(address)),
     }),
   };
+}
+
+function limitsClients(service: BoardService): boolean {
+  return service.sourceRanges.length > 0 && !isPublicService(service);
 }

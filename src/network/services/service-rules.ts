@@ -2,10 +2,12 @@
  * Keeps the kernel's rules up to date with the Services of this board, element by element. The table outlives the
  * process: the next one compares it with the Services and corrects the difference.
  */
+
 import type { HostPort } from "../../api/kinds/host-ports.ts";
-import type { BoardService, BoardServiceChange } from "../../api/services/board-service.ts";
+import { type BoardService, type BoardServiceChange, isPublicService } from "../../api/services/board-service.ts";
 import { hostPortsMax } from "../../api/services/port-limits.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { isPrivate } from "../../lib/ipv4.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import { sameJson } from "../../lib/same-json.ts";
@@ -167,7 +169,10 @@ export class ServiceRules {
     else this.#everywhere.delete(key);
     if (service.fixedAddresses === undefined) {
       this.#fixed.delete(key);
-      this.#features.set(key, serviceFeatureUse(service, rules, isEverywhere ? this.#furtherAddresses : []));
+      // Docker opens a port only on the machine that runs the service, so other boards keep it off their modems.
+      const isOpen = isPublicService(service) || service.endpoints.some(({ isLocal }) => isLocal);
+      const further = isEverywhere ? this.#furtherAddresses?.filter((address) => isOpen || isPrivate(address)) : [];
+      this.#features.set(key, serviceFeatureUse(service, rules, further));
       return;
     }
     const pods = Array.from(this.#pods.values()).filter(({ namespace }) => namespace === service.namespace);

@@ -45,6 +45,8 @@ const identitySchema = z.object({
   members: z.array(memberSchema),
   /** True on the founding voter, whose empty log begins the fleet. Other voters get their log from the members. */
   bootstrap: z.boolean(),
+  /** The ID of the backup from which this board has restored its fleet. */
+  restoredBackup: z.string().optional(),
   /** The version with which the board entered its fleet. Absent if that version had no bare sandboxes. */
   firstVersion: z.string().optional(),
 });

@@ -9,6 +9,8 @@ import type { BoardIdentity } from "./board-identity.ts";
 export interface StateSource {
   /** The source's name in messages. */
   readonly title?: string;
+  /** The ID of the backup. */
+  readonly backup?: string;
   /** Further changes of the restored state, whose secrets are encrypted with `keys`. `node` is this board. */
   readonly amend?: (reader: StoreReader, node: string, keys: readonly EncryptionKey[]) => Promise<readonly Mutation[]>;
 }

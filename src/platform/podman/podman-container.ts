@@ -2,6 +2,7 @@
  * Translates between the agent's containers and Podman's. Uses Podman's native API: its Docker-compatible API joins the
  * fields of a mount with commas, and adds writable directories to read-only containers.
  */
+
 import { constants } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { z } from "zod";
@@ -16,6 +17,7 @@ import {
   toLimits,
 } from "../docker/docker-container.ts";
 import { killedExitCode } from "../docker/oom-kills.ts";
+import { conmonLimitFactor, logBytesLabel } from "./log-rotation.ts";
 import { rawJson } from "./oci-runner.ts";
 import { keepsInputAnnotation } from "./podman-files.ts";
 
@@ -90,10 +92,15 @@ export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateConte
   };
   const joins = Object.fromEntries(context.joined.keys().map((id) => [id, 0]));
   const isOnBoard = spec.network === "host";
+  const logBytes = spec.logFileBytesMax ?? logFileBytesMax;
   return {
     name: spec.name,
     image: context.image,
-    labels: { ...spec.labels, ...(context.joined.size > 0 && { [joinsLabel]: JSON.stringify(joins) }) },
+    labels: {
+      ...spec.labels,
+      [logBytesLabel]: String(logBytes),
+      ...(context.joined.size > 0 && { [joinsLabel]: JSON.stringify(joins) }),
+    },
     entrypoint: spec.command,
     command: spec.args,
     env: Object.fromEntries(spec.env.map((entry) => entry.split(/=(.*)/s))),
@@ -122,8 +129,7 @@ export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateConte
     cgroup_parent: spec.group,
     // conmon stays in the service's group, so that it does not count towards the limits of a pod.
     cgroups_mode: "no-conmon",
-    // Twice the size, because conmon keeps one log file where Docker keeps two.
-    log_configuration: { driver: "k8s-file", size: 2 * (spec.logFileBytesMax ?? logFileBytesMax) },
+    log_configuration: { driver: "k8s-file", size: conmonLimitFactor * logBytes },
     resource_limits: toResources(spec.resources),
     r_limits: toProcessLimits(spec, context),
     oom_score_adj: oomScoreOf(spec, context) ?? 0,

@@ -2,12 +2,14 @@
  * Reads a container's log from conmon's file. Podman's log API has times in whole seconds, and its follower loses lines
  * when the file is replaced.
  */
+
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { readLog } from "../../agent/logs/log-file.ts";
 import type { RuntimeLogOptions } from "../../agent/ports/runtime.ts";
 import { ignoreMissing } from "../../lib/errors.ts";
 import { RotationWatch } from "../docker/rotation-watch.ts";
+import { previousLogFile } from "./log-rotation.ts";
 
 const pollMs = 100;
 const chunkBytes = 64 * 1024;
@@ -22,6 +24,13 @@ export async function* readPodmanLog(
   let file = await open(path).catch(ignoreMissing);
   if (file === undefined) return;
   const first = file;
+  await using previous = await open(previousLogFile(path)).catch(ignoreMissing);
+  // During a rotation, both names are of one file.
+  const isOther = previous !== undefined && (await previous.stat()).ino !== (await first.stat()).ino;
+  async function* afterPrevious(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    if (isOther) yield* readChunksFrom(previous, 0);
+    yield* chunks;
+  }
 
   async function* followFile(current: FileHandle): AsyncGenerator<Uint8Array> {
     for (let position = 0; !signal.aborted;) {
@@ -42,10 +51,10 @@ export async function* readPodmanLog(
   }
 
   try {
-    const written = () => readChunksFrom(first, 0);
+    const written = () => afterPrevious(readChunksFrom(first, 0));
     using watch = options.follow ? new RotationWatch(path) : undefined;
     const isAfterGap = watch && ((time: string) => watch.isAfterGap(time));
-    yield* readLog(written, { ...options, isAfterGap }, options.follow ? followFile(first) : written());
+    yield* readLog(written, { ...options, isAfterGap }, options.follow ? afterPrevious(followFile(first)) : written());
   } finally {
     await file.close();
   }

@@ -1,6 +1,8 @@
 /** What only Podman's runtime does: its service runs on demand, and sandboxes may be bare. */
+
 import { appendFile, mkdtemp, readdir, readlink, realpath, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
+import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { plainContainer } from "../../../test/support/agent/plain-container.ts";
 import { eventually } from "../../../test/support/lib/eventually.ts";
@@ -86,6 +88,25 @@ describe("the service", () => {
     await runtime.start(await runtime.create({ ...spec, command: ["true"] }));
     await eventually("the start and the end are reported", () => heard.length === 2, restMsMax);
     expect((await stat(log)).ino).not.toBe(before.ino);
+  });
+
+  it("keeps the previous file of a container's full log", async () => {
+    const script = "seq 1 2000; while [ ! -e /tmp/go ]; do sleep 0.1; done; seq 2001 2500; sleep 600";
+    const spec = { ...plainContainer, name: "talker", image: "busybox:test", labels: { [label]: "yes" } };
+    const id = await runtime.create({ ...spec, command: ["sh", "-c", script], logFileBytesMax: 50_000 });
+    onTestFinished(() => runtime.remove(id));
+    await runtime.start(id);
+    const signal = AbortSignal.timeout(restMsMax);
+    const options = { follow: false, timestamps: false, tailLines: undefined, sinceMs: undefined };
+    const readLines = async () => (await text(runtime.logs(id, options, signal))).trim().split("\n");
+    await expect.poll(readLines, { timeout: restMsMax }).toHaveLength(2_000);
+    await runtime.ping(signal);
+    const logFile = (await runtime.inspect(id))?.logFile ?? "";
+    await expect.poll(async () => (await stat(logFile)).size, { timeout: restMsMax }).toBe(0);
+    await runtime.exec(id, ["sh", "-c", "mkdir -p /tmp; : > /tmp/go"], restMsMax);
+    await expect
+      .poll(readLines, { timeout: restMsMax })
+      .toEqual(Array.from({ length: 2_500 }, (_, index) => `${index + 1}`));
   });
 
   it("fails a ping when nothing would start the service", async () => {

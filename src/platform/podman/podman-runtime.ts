@@ -32,6 +32,7 @@ import { findProgramFile } from "../host/run-command.ts";
 import { directoryUse } from "../host/volumes/directory-use.ts";
 import { BareSandboxes, isBareSandbox } from "./bare-sandboxes.ts";
 import { freeze, isFrozen, thaw } from "./container-freezer.ts";
+import { logBytesLabel, previousLogFile, rotateFullLog } from "./log-rotation.ts";
 import { OciCommands } from "./oci-commands.ts";
 import { findOciContainer, hasPlainRuntime } from "./oci-container.ts";
 import { runnerSuffix } from "./on-demand-script.ts";
@@ -105,13 +106,20 @@ export function podmanRuntime(
   const pids = new Map<string, number>();
   /** The containers that this process has frozen itself, and that Podman therefore takes for running. */
   const frozen = new Set<string>();
+  /** The logs of the running containers, by their ids. */
+  const logs = new Map<string, { readonly file: string; readonly bytesMax: number }>();
   /** Ends the event stream if Podman was upgraded, so that the agent connects to the new version. */
   let noticeUpgrade = () => {};
 
   const forget = (id: string) => {
     pids.delete(id);
     frozen.delete(id);
+    logs.delete(id);
     commands.forget(id);
+  };
+  const rememberLog = ({ id, state, logFile: file, labels }: PodmanContainer) => {
+    const bytesMax = Number(labels[logBytesLabel]);
+    if (state === "running" && file !== undefined && bytesMax > 0) logs.set(id, { file, bytesMax });
   };
 
   const inspectOnce = (id: string) =>
@@ -139,6 +147,7 @@ export function podmanRuntime(
     const container = await inspectInPodman(id);
     if (container?.state === "running") pids.set(container.id, container.pid);
     else forget(id);
+    if (container !== undefined) rememberLog(container);
     return container;
   };
   const inspect = (id: string) => inspectAndRemember(id).then((container) => container && withFreezer(container));
@@ -204,6 +213,8 @@ export function podmanRuntime(
     // A ping would keep the service running. Without clients, it does not matter whether the service is frozen.
     async ping(signal) {
       noticeUpgrade();
+      // The agent pings regularly. A failure is repeated then, and conmon's own limit still protects the disk.
+      for (const { file, bytesMax } of logs.values()) void rotateFullLog(file, bytesMax).catch(() => {});
       if (!hasNoClients()) await runtime.ping(signal);
     },
 
@@ -212,6 +223,7 @@ export function podmanRuntime(
     async list(label) {
       const ask = () => retryOnRemoval(() => listInspected(docker, { label: [label] }, inspectAndRemember));
       const containers = await lists.list(label, ask);
+      containers.forEach(rememberLog);
       return [...containers.map(withFreezer), ...(await sandboxes.list(label))];
     },
 
@@ -416,8 +428,9 @@ async function withSeccompFile<T>(profile: string | undefined, work: (file?: str
 
 async function measureDiskUse({ layer, logFile }: PodmanContainer): Promise<DiskUse> {
   const own = layer === undefined ? { bytes: 0, inodes: 0 } : await directoryUse(layer);
-  const log = logFile === undefined ? undefined : await stat(logFile).catch(() => undefined);
-  return { bytes: own.bytes + (log?.size ?? 0), inodes: own.inodes + (log === undefined ? 0 : 1) };
+  const paths = logFile === undefined ? [] : [logFile, previousLogFile(logFile)];
+  const files = (await Promise.all(paths.map((path) => stat(path).catch(() => [])))).flat();
+  return { bytes: files.reduce((sum, { size }) => sum + size, own.bytes), inodes: own.inodes + files.length };
 }
 
 /** This process's hard limits for open files and processes. Podman lowers its process limit to the kernel's maximum. */

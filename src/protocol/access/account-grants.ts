@@ -28,6 +28,7 @@ export const accessGrants: GrantKind = { command: "access", namespace: "bramble-
 
 export const tokenSecretType = "kubernetes.io/service-account-token";
 export const accountAnnotation = "kubernetes.io/service-account.name";
+export const accountUidAnnotation = "kubernetes.io/service-account.uid";
 
 /** Builds the objects of a grant. The leader writes a token that never expires into `secret`. */
 export function buildGrant({ command, namespace, label }: GrantKind, name: string, role: HeldRole) {
@@ -58,11 +59,11 @@ export function buildGrant({ command, namespace, label }: GrantKind, name: strin
 export interface Grant {
   readonly name: string;
   readonly since: string | undefined;
-  /** Whether the grant's token became invalid when the fleet's keys were replaced. */
+  /** Whether the grant's token became invalid when the fleet was restored, or its keys were replaced. */
   readonly hasEnded: boolean;
 }
 
-export const endedGrantNote = "ended by a rekey: revoke it, and grant it again";
+export const endedGrantNote = "ended by a rekey or a restore: revoke it, and grant it again";
 
 export async function listGrants(send: SendRequest, { namespace, label }: GrantKind): Promise<readonly Grant[]> {
   const query = { labelSelector: label };
@@ -74,10 +75,10 @@ export async function listGrants(send: SendRequest, { namespace, label }: GrantK
   const ended = (secrets ?? []).flatMap(({ metadata }) =>
     metadata.annotations[tokenReplacedAnnotation] === undefined ? [] : metadata.name,
   );
-  return accounts.map(({ metadata: { name, creationTimestamp } }) => ({
+  return accounts.map(({ metadata: { name, creationTimestamp, annotations } }) => ({
     name,
     since: creationTimestamp,
-    hasEnded: ended.includes(grantSecretName(name)),
+    hasEnded: tokenReplacedAnnotation in annotations || ended.includes(grantSecretName(name)),
   }));
 }
 

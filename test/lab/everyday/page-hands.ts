@@ -81,7 +81,7 @@ export function pageHands({ page, url }: Owner): Hands {
     async restart(application) {
       await open(application);
       await press("Restart");
-      await confirm("Restart", `The pods of ${application} are being replaced.`);
+      await confirm("Restart", `${application} is restarting.`);
     },
     async deleteWithData(application) {
       await open(application);

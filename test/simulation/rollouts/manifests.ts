@@ -63,11 +63,18 @@ export function daemonSetOf(story: Story, release: Release): object {
       ...(pace !== undefined && { updateStrategy: { type: "RollingUpdate", rollingUpdate } }),
       template: {
         metadata: { labels: { app: setName }, ...(asks && { annotations: stopQuestion }) },
-        spec: { automountServiceAccountToken: false, enableServiceLinks: false, containers: [container] },
+        spec: {
+          automountServiceAccountToken: false,
+          enableServiceLinks: false,
+          containers: [{ ...container, securityContext }],
+        },
       },
     },
   };
 }
+
+/** A board blames only a pod with such a right for its lost link. */
+const securityContext = { capabilities: { add: ["NET_ADMIN"] } };
 
 function annotationsOf({ care }: Settings): Record<string, string> {
   if (care === "plain") return {};

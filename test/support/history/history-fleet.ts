@@ -1,4 +1,5 @@
 /** A voter with its API server, its telemetry and its history, which can restart, lose its term and have a wrong date. */
+
 import { randomUUID } from "node:crypto";
 import { onTestFinished } from "vitest";
 import type { Identity } from "../../../src/api/exchange.ts";
@@ -17,6 +18,7 @@ import { SharedInformers } from "../../../src/client/shared-informers.ts";
 import { builtInKinds } from "../../../src/daemon/lists/kinds.ts";
 import { silentLogger } from "../../../src/lib/logger.ts";
 import { seededRandom } from "../../../src/lib/random.ts";
+import type { TelemetryExtension } from "../../../src/telemetry/extension.ts";
 import { Telemetry } from "../../../src/telemetry/telemetry.ts";
 import { administrator } from "../apiserver/test-api.ts";
 import { passTime } from "../lib/pass-time.ts";
@@ -43,13 +45,16 @@ export class HistoryFleet {
   run: Run;
   #leading = new AbortController();
 
-  private constructor(store: SingleVoterStore) {
+  readonly #extensions: readonly TelemetryExtension[];
+
+  private constructor(store: SingleVoterStore, extensions: readonly TelemetryExtension[]) {
     this.store = store;
+    this.#extensions = extensions;
     this.run = this.#start();
   }
 
-  static async open(): Promise<HistoryFleet> {
-    const fleet = new HistoryFleet(await SingleVoterStore.open());
+  static async open(extensions: readonly TelemetryExtension[] = []): Promise<HistoryFleet> {
+    const fleet = new HistoryFleet(await SingleVoterStore.open(), extensions);
     onTestFinished(() => fleet.#stop());
     await ensureBootstrapObjects(fleet.run.api.asTransport(administrator), []);
     await fleet.elect();
@@ -115,7 +120,7 @@ export class HistoryFleet {
         voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
         timeZones: runtimeTimeZone,
         onFactsChange: () => ignore,
-        extensions: [problemsRecorder(history), (context) => followHappenings(history, context)],
+        extensions: [problemsRecorder(history), (context) => followHappenings(history, context), ...this.#extensions],
         facts: () => ({ leadership: { term: 1 }, voters: [] }),
       },
       signal,

@@ -14,10 +14,25 @@ export function runtimeTimeZone(name: string): TimeZone {
   return (atMs) => zoneOffsetMs(name, atMs);
 }
 
-export function isTimeZone(name: string): boolean {
-  if (name === "" || name.toLowerCase() === "local") return false;
+/** Returns a stored name if the runtime takes it in any spelling, and otherwise UTC. */
+export function knownZoneOrUtc(name: string): string {
   try {
-    return cachedDateFormat(name) !== undefined;
+    cachedDateFormat(name);
+    return name;
+  } catch {
+    return "UTC";
+  }
+}
+
+/** The runtime also takes offsets, and abbreviations that mean other countries, such as BST for Bangladesh. */
+const foreignName = /^((?!CET|EET|EST|GMT|HST|MET|MST|PRC|ROC|ROK|UCT|UTC|WET)[A-Z]{3}|SystemV\/.*|[+\u2212-].*)$/i;
+
+/** Whether tzdata has the name, in this spelling. */
+export function isTimeZone(name: string): boolean {
+  if (foreignName.test(name) || !/^[A-Z][^/]*(\/[A-Z][^/]*)*$/.test(name)) return false;
+  try {
+    const { timeZone } = cachedDateFormat(name).resolvedOptions();
+    return timeZone === name || timeZone.toLowerCase() !== name.toLowerCase();
   } catch {
     return false;
   }

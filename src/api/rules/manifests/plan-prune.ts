@@ -30,7 +30,11 @@ const lastKinds = ["DaemonSet", "Deployment", "StatefulSet", "ReplicaSet", "Boar
 /** Returns the rank of an object's kind. Lower ranks are applied first, and pruned last. */
 export function applyOrderOf({ kind }: { readonly kind: string }): number {
   if (firstKinds.includes(kind)) return firstKinds.indexOf(kind);
-  return firstKinds.length + (lastKinds.includes(kind) ? 1 : 0);
+  return firstKinds.length + (makesPods({ kind }) ? 1 : 0);
+}
+
+export function makesPods({ kind }: { readonly kind: string }): boolean {
+  return lastKinds.includes(kind);
 }
 
 export interface PrunePlan<T> {

@@ -49,7 +49,14 @@ function parseVersion(text: string | undefined): PodSecurityPolicy["version"] | 
   return match === null ? undefined : Number(match[1]);
 }
 
-/** Whether a namespace with these labels can have limited users. Otherwise whoever creates a pod is root on every board. */
-export function enforcesPodSecurity(labels: Labels): boolean {
-  return readPodSecurityPolicy(labels, "enforce").level !== "privileged";
+/** Whether the namespace sets a level. Without one, each pod is judged by its author's rights. */
+export function hasPodSecurityLevel(labels: Labels): boolean {
+  return ownValue(labels, `${prefix}enforce`) !== undefined;
+}
+
+/** Whether a namespace may have users who cannot reach the boards. Without a level, only a RoleBinding gives it any. */
+export function mayHaveLimitedUsers(labels: Labels, hasRoleBindings: boolean): boolean {
+  return hasPodSecurityLevel(labels)
+    ? readPodSecurityPolicy(labels, "enforce").level !== "privileged"
+    : hasRoleBindings;
 }

@@ -1,10 +1,12 @@
 /** `bramble volume promote --board` with a real API server. The test answers for the leader. */
+
 import { beforeEach, expect, it } from "vitest";
 import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo, type Trial } from "../../../../test/support/cli/bramble-command.ts";
 import { overviewPath } from "../../../protocol/telemetry/overview.ts";
 import { type Backup, backupListPath } from "../../backups/contract/backup-catalogue.ts";
 import { copyPlanOrder, createInitialPlan } from "../../volumes/contract/copy-plan.ts";
+import { startedEmptyAnnotation } from "../../volumes/contract/volume-names.ts";
 
 const core = "/api/v1/namespaces/default";
 const volumes = "/api/v1/persistentvolumes";
@@ -15,13 +17,14 @@ let backups: readonly Backup[];
 const patch = (path: string, body: object) => api.send("PATCH", path, body, "application/merge-patch+json");
 const planOn = (source: string) => copyPlanOrder.entry({ ...createInitialPlan(source), keepers: ["b1"] });
 
-async function addPod(name: string, claims: readonly string[], path?: string): Promise<void> {
+async function addPod(name: string, claims: readonly string[], path?: string, nodeSelector = {}): Promise<void> {
   const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name, uid: "u", controller: true };
   const used = claims.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
   const folders = path === undefined ? [] : [{ name: "folder", hostPath: { path } }];
   const volumeMounts = folders.map(({ name }) => ({ name, mountPath: "/data" }));
   const spec = {
     nodeName: "b2",
+    nodeSelector,
     volumes: [...used, ...folders],
     containers: [{ name: "a", image: "a", volumeMounts }],
   };
@@ -110,6 +113,23 @@ async function buildBackup(id: string, afterMs: number, keys: readonly string[])
   return { id, timeMs, fleet: "home", authority: "0f", schedule: "nightly", claims };
 }
 
+it.each([
+  [30_000, /\(first\): on b1, from the backup 0000000a .* The copies are older \(90s\)/],
+  [600_000, /\(first\): from the copies on b1, 90s old.* The last backup is 10m old/],
+])("takes the newer of the copies and a backup that is %i ms old, and names the other", async (ageMs, line) => {
+  const backup = await buildBackup("0000000a", 1_000, ["default/first"]);
+  backups = [backup];
+  expect((await promote("--board b2 --to b1", [], { nowMs: backup.timeMs + ageMs })).out).toMatch(line);
+});
+
+it("names the backup of an application that is tied to the lost board", async () => {
+  await addPod("tied", ["alone"], undefined, { "kubernetes.io/hostname": "b2" });
+  backups = [await buildBackup("0000000a", 1_000, ["default/alone"])];
+  const { out } = await promote("--board b2 --to b1 --yes");
+  expect(out).toMatch(/the backup 0000000a has its data.* runs only on b2.* or replace b2/);
+  expect(out).not.toContain("Some data is only on");
+});
+
 it("gives the users of a namespace no backup of a deleted one of that name", async () => {
   backups = [await buildBackup("0000000a", -60_000, ["default/alone"])];
   const { out } = await promote("--board b2 --to b1");
@@ -184,4 +204,13 @@ it.each([
   ["first --board b2", "name either a claim, or a board"],
 ])("refuses %s", async (words, message) => {
   expect((await promote(words)).err).toContain(message);
+});
+
+it("starts an application without any data empty only after a question of its own", async () => {
+  const readMark = async () =>
+    (await api.get(`${core}/persistentvolumeclaims/alone`)).body.metadata.annotations?.[startedEmptyAnnotation];
+  expect((await promote("--board b2 --to b1 --yes")).out).toContain("add --start-empty");
+  expect(await readMark()).toBeUndefined();
+  await promote("--board b2 --to b1 --yes --start-empty");
+  expect(await readMark()).toBeDefined();
 });

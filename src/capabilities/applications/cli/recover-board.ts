@@ -1,16 +1,14 @@
 /** `bramble volume promote --board`: shows the plan for a lost board's applications, asks once, and carries it out. */
+
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import type { RecoveryFlags } from "../../volumes/contract/volume-additions.ts";
 import { prepareBoardRecovery } from "../contract/lost-board/recover-board.ts";
 import { printWarnings } from "./named-applications.ts";
 
-export async function recoverBoard(
-  session: ObjectSession,
-  board: string,
-  flags: { readonly to?: string; readonly yes: boolean },
-): Promise<void> {
+export async function recoverBoard(session: ObjectSession, board: string, flags: RecoveryFlags): Promise<void> {
   const { io } = session;
-  const { isOnline, steps, left, warnings, nextSteps, run } = await prepareBoardRecovery(session, board, flags.to);
+  const { isOnline, steps, left, lost, warnings, nextSteps, run } = await prepareBoardRecovery(session, board, flags);
   const indent = (lines: readonly string[]) => lines.map((line) => `  ${line}\n`).join("");
   const heading = isOnline ? `These get the data that ${board} lacks` : `These go on without ${board}`;
   if (steps.length > 0) io.out(`${heading}:\n${indent(steps)}`);
@@ -25,10 +23,18 @@ export async function recoverBoard(
     if (failures.length > 0)
       throw new UsageError(`not all applications of ${board} go on: remove the causes above, then run this again`);
   }
-  if (left.length > 0)
-    io.out(`Some data is only on ${board}. Keep its card: \`bramble volume status\` shows what is lost with it.\n`);
-  else if (steps.length === 0) io.out(`No application waits for ${board}.\n`);
+  let startedCount = 0;
+  for (const { title, startEmpty } of lost) {
+    const question = `${title} has neither a copy nor a backup. Start it empty?`;
+    if (flags.startEmpty !== true && (flags.yes || (await io.ask?.(question)) !== true)) continue;
+    await startEmpty();
+    startedCount += 1;
+    io.out(`${title} starts empty.\n`);
+  }
+  if (startedCount < lost.length)
+    io.out(`Some data is only on ${board}, so keep its card. To start without that data, add --start-empty.\n`);
+  else if (steps.length + left.length === 0) io.out(`No application waits for ${board}.\n`);
   if (nextSteps.length > 0) io.out(`To replace ${board}:\n${indent(nextSteps)}`);
-  if (steps.length === 0 && left.length > 0)
+  if (steps.length + startedCount === 0 && left.length > 0)
     throw new UsageError(`nothing was changed: start ${board}, or remove the causes above and run this again`);
 }

@@ -11,8 +11,8 @@ import { backUpApplication, listDataClaims, listDataFolders, locateDataFolders }
 import {
   listRestartWarnings,
   listStopWarnings,
+  replaceApplicationPods,
   requireWorkloads,
-  restartApplication,
   startApplication,
   stopApplication,
 } from "../contract/steer.ts";
@@ -23,7 +23,7 @@ import { type ReadAgeKeys, unlockInputs } from "./unlock-inputs.ts";
 export async function restartApplications(named: NamedApplications): Promise<void> {
   for await (const application of readNamed(named)) {
     await confirmLosses(named, listRestartWarnings(application));
-    await restartApplication(named.session, application);
+    await replaceApplicationPods(named.session, application);
     named.session.io.out(`application/${application.name} restarted\n`);
   }
 }

@@ -12,10 +12,8 @@ import { ownBoardOf, perBoardVolumeOf } from "../../../api/rules/volumes/per-boa
 import { hasStatus, httpStatus } from "../../../api/send-request.ts";
 import { list, type RequestSession, read } from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { toShellWord } from "../../../lib/quote-for-shell.ts";
 import { type BackupSchedule, backupScheduleResource } from "../../backups/contract/backup-schedule.ts";
-import { isSelectedForBackup } from "../../backups/contract/claim-backup.ts";
-import { findBackupRoot } from "../../backups/contract/path-key.ts";
+import { isPathSelected, isSelectedForBackup } from "../../backups/contract/claim-backup.ts";
 import { noScheduleText, requestBackup } from "../../backups/contract/request-backup.ts";
 import { statusEntriesByKey } from "../../backups/contract/source-entries.ts";
 import { writableHostPath, writableHostPaths } from "../../volumes/contract/host-paths.ts";
@@ -100,23 +98,23 @@ function chooseSchedule(
   const listLeftOut = ({ spec }: BackupSchedule) => claims.filter((claim) => !isSelectedForBackup(spec, claim));
   const listUnsavedPaths = ({ spec }: BackupSchedule) =>
     folders
-      .filter(({ path, boards }) => boards.some((board) => findBackupRoot(spec, { board, path }) === undefined))
+      .filter(({ path, boards }) =>
+        boards.some((board) => !isPathSelected(spec, { board, path }, application.namespace)),
+      )
       .map(({ path }) => path);
   const withClaims = schedules.filter((schedule) => listLeftOut(schedule).length === 0);
   const chosen = withClaims.find((schedule) => listUnsavedPaths(schedule).length === 0);
   if (chosen !== undefined) return chosen;
   const [closest] = withClaims;
   if (closest !== undefined) {
-    const unsaved = listUnsavedPaths(closest);
-    const patch = JSON.stringify({ spec: { hostPaths: [...(closest.spec.hostPaths ?? []), ...unsaved] } });
     throw new UsageError(
-      `${application.name} has data in ${unsaved.join(", ")}, which is in no backup: add it to the schedule's hostPaths with \`bramble patch backupschedule ${closest.metadata.name} --type merge -p ${toShellWord(patch)}\`, or save only the rest with \`bramble backup now\``,
+      `${application.name} has data in ${listUnsavedPaths(closest).join(", ")}, which the schedule ${closest.metadata.name} leaves out: change its spec.exclude or spec.claims, or save only the rest with \`bramble backup now\``,
     );
   }
   const gaps = schedules.map(
     (schedule) => `${schedule.metadata.name} leaves out the claim ${listLeftOut(schedule)[0]?.metadata.name}`,
   );
   throw new UsageError(
-    `no BackupSchedule covers the data of ${application.name} (${gaps.join("; ")}): change its spec.claims`,
+    `no BackupSchedule covers the data of ${application.name} (${gaps.join("; ")}): change its spec.claims or spec.exclude`,
   );
 }

@@ -1,6 +1,11 @@
 /** Restarts, stops and starts an application. None of these waits for the pods. */
 
-import { findReasonToRest, restartWorkload, startWorkload } from "../../../api/requests/steer-workload.ts";
+import {
+  findReasonToRest,
+  orderContainers,
+  restartWorkload,
+  startWorkload,
+} from "../../../api/requests/steer-workload.ts";
 import type { Application } from "../../../api/rules/applications/find-applications.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { isWorkloadActive, readWorkloadState } from "../../../api/rules/workload-state.ts";
@@ -25,7 +30,7 @@ export function listRestartWarnings(application: ReadApplication, workloads = ap
   });
 }
 
-/** A Compose service keeps its pods over a stop, and so all its data. */
+/** A Compose service keeps its pods when its containers stop or restart, and so all its data. */
 export function listStopWarnings(application: ReadApplication): string[] {
   return listRestartWarnings(
     application,
@@ -34,13 +39,23 @@ export function listStopWarnings(application: ReadApplication): string[] {
 }
 
 /** Replaces the pods of the workloads that run. Stopped ones stay stopped. */
+export async function replaceApplicationPods(session: RequestSession, application: Application): Promise<void> {
+  for (const workload of requireRunning(application))
+    await restartWorkload(session.request, workload, session.io.nowMs());
+}
+
+/** Like `replaceApplicationPods`, but a Compose service keeps its containers and their files, as with Docker. */
 export async function restartApplication(session: RequestSession, application: Application): Promise<void> {
+  for (const workload of requireRunning(application))
+    if (takesContainerOrders(workload)) await orderContainers(session.request, workload, { action: "restart" });
+    else await restartWorkload(session.request, workload, session.io.nowMs());
+}
+
+function requireRunning(application: Application): readonly PlainObject[] {
   const running = requireWorkloads(application).filter((each) => each.kind !== "CronJob" && isWorkloadActive(each));
-  if (running.length === 0) {
-    const remedy = isApplicationStopped(application) ? ": start it instead" : "";
-    throw new UsageError(`${application.name} has no pods to restart${remedy}`);
-  }
-  for (const workload of running) await restartWorkload(session.request, workload, session.io.nowMs());
+  if (running.length > 0) return running;
+  const remedy = isApplicationStopped(application) ? ": start it instead" : "";
+  throw new UsageError(`${application.name} has no pods to restart${remedy}`);
 }
 
 export async function stopApplication(session: RequestSession, application: Application): Promise<void> {

@@ -3,7 +3,7 @@ import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { openRequestSession } from "../../../dashboard/link/request-session.ts";
 import { ActionButton, type Task } from "../../../dashboard/parts/actions.tsx";
 import { UsageError } from "../../../lib/errors.ts";
-import { prepareBoardRecovery } from "../contract/lost-board/recover-board.ts";
+import { type BoardRecovery, prepareBoardRecovery } from "../contract/lost-board/recover-board.ts";
 import { DialogList } from "./dialog-list.tsx";
 import { showWarning } from "./subject.ts";
 
@@ -20,7 +20,8 @@ export function BoardRecoveryButton({ node }: { readonly node: string }) {
 }
 
 async function planRecovery(api: KubeApi, node: string): Promise<Task> {
-  const { steps, left, warnings, run } = await prepareBoardRecovery(openRequestSession(api, showWarning), node);
+  const { steps, left, lost, warnings, run } = await prepareBoardRecovery(openRequestSession(api, showWarning), node);
+  if (steps.length === 0 && lost.length > 0) return planEmptyStart(node, lost);
   if (steps.length === 0)
     throw new UsageError(
       left.length === 0 ? `No application waits for ${node}.` : `Nothing can go on: ${left.join(". ")}`,
@@ -34,7 +35,11 @@ async function planRecovery(api: KubeApi, node: string): Promise<Task> {
     </>
   );
   const rest =
-    left.length > 0 ? "Some data is only on that board, so keep its card." : "Now remove it, and add a new board.";
+    lost.length > 0
+      ? "Some data is only on that board, so keep its card, or press Recover again to start without it."
+      : left.length > 0
+        ? "Others still wait for it."
+        : "Now remove it, and add a new board.";
   return {
     confirm: { title: `Go on without ${node}?`, details, warnings },
     async run() {
@@ -43,5 +48,17 @@ async function planRecovery(api: KubeApi, node: string): Promise<Task> {
     },
     begun: `The applications of ${node} are being recovered. Keep this tab open.`,
     done: `The applications go on without ${node}. ${rest}`,
+  };
+}
+
+function planEmptyStart(node: string, lost: BoardRecovery["lost"]): Task {
+  const details = <DialogList label="Applications without data" lines={lost.map(({ title }) => title)} />;
+  const text = `No copy and no backup has their data. If ${node} returns with it, it puts that aside.`;
+  return {
+    confirm: { title: "Start these applications empty?", text, details },
+    async run() {
+      for (const { startEmpty } of lost) await startEmpty();
+    },
+    done: "The applications start empty.",
   };
 }

@@ -4,24 +4,18 @@ import { setStopped } from "../../../api/requests/steer-workload.ts";
 import type { Task } from "../../../dashboard/parts/actions.tsx";
 import { stopWorkload } from "../../compose/contract/stop-service.ts";
 import { backUpApplication } from "../contract/backup.ts";
-import {
-  listRestartWarnings,
-  listStopWarnings,
-  restartApplication,
-  startApplication,
-  stopApplication,
-} from "../contract/steer.ts";
+import { listStopWarnings, restartApplication, startApplication, stopApplication } from "../contract/steer.ts";
 import { planUndo } from "../contract/undo.ts";
 import { DialogList } from "./dialog-list.tsx";
 import type { Subject } from "./subject.ts";
 
 export function planRestart({ session, application }: Subject): Task {
   const { name } = application;
-  const text = "Its pods are replaced by new ones. The data in its claims stays.";
+  const text = "Its containers restart. The data in its claims stays.";
   return {
-    confirm: { title: `Restart ${name}?`, text, warnings: listRestartWarnings(application) },
+    confirm: { title: `Restart ${name}?`, text, warnings: listStopWarnings(application) },
     run: () => restartApplication(session, application),
-    done: `The pods of ${name} are being replaced.`,
+    done: `${name} is restarting.`,
   };
 }
 

@@ -68,7 +68,7 @@ function isLoginOf({ kind, metadata }: PlainObject, workload: PlainObject): bool
   return imagePullSecrets.some(({ name }) => name === metadata.name);
 }
 
-function toManifest({ metadata, status: _, ...fields }: PlainObject): PlainObject {
+export function toManifest({ metadata, status: _, ...fields }: PlainObject): PlainObject {
   const { namespace, name, uid, labels, annotations } = metadata;
   const managedFields = metadata.managedFields?.filter(({ subresource }) => subresource !== "status");
   return { ...fields, metadata: { namespace, name, uid, labels, annotations, managedFields } };
@@ -114,6 +114,9 @@ export function mergeRecords(earlier: DeletedApplication, present: DeletedApplic
   return {
     ...earlier,
     objects: overlay(earlier.objects, present.objects, hasSameName),
+    neighbours: overlay(earlier.neighbours ?? [], present.neighbours ?? [], (one, other) =>
+      hasSameName(one.object, other.object),
+    ),
     volumes: overlay(earlier.volumes, present.volumes, (one, other) => one.claim === other.claim),
   };
 }

@@ -32,6 +32,7 @@ import { epochMs } from "../../../lib/dates.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { isClaimObject } from "../../compose/contract/workload-data.ts";
+import { withRunningValues } from "../../rollouts/contract/values/running-values.ts";
 import { isCopyName } from "../../rollouts/contract/values/stamped-copies.ts";
 import { describeWayBack } from "../../volumes/contract/restore-command.ts";
 import { noteApplication } from "../../volumes/contract/volume-origin.ts";
@@ -47,6 +48,7 @@ import {
 } from "../contract/deleted/deleted-application.ts";
 import { partResources } from "../contract/read-application.ts";
 import { buildRecord, isSameApplication, mergeRecords, type NamespaceContents } from "./build-record.ts";
+import { isGuard, readNeighbours } from "./read-neighbours.ts";
 
 const keptResources = [...workloadResourceNames, ...partResources].filter(
   (resource) => resource !== "pods" && resource !== "replicasets",
@@ -91,20 +93,29 @@ async function keep(context: AdmissionContext, request: AdmissionRequest): Promi
   const found = await findAffected(context, request);
   if (found === undefined) return undefined;
   const { affected, contents } = found;
+  const built = affected.flatMap((application) => {
+    const own = buildRecord(application, contents, epochMs(context.clock.now()));
+    return own === undefined ? [] : { application, own };
+  });
+  const taken = new Set(built.flatMap(({ own }) => own.objects.map(({ metadata }) => metadata.uid)));
+  const neighbours = await readNeighbours(context, request.namespace ?? request.name, { isWhole, taken });
   // Read last, so that the records have every object that another deletion has taken meanwhile.
   const stored = await readCollection(context.fleet, secretResource, recordsNamespace);
   const records = stored.flatMap(({ object }) => readRecord(object) ?? []);
   let writes = noSideWrites;
   let lengthLeft = dataLengthMax;
-  for (const application of affected) {
-    const present = buildRecord(application, contents, epochMs(context.clock.now()));
-    if (present === undefined) continue;
+  for (const [index, { application, own }] of built.entries()) {
+    const present = { ...own, neighbours };
     const earlier = records.find(({ deleted }) => isSameApplication(deleted, present));
     const whole = earlier === undefined ? present : mergeRecords(earlier.deleted, present);
-    const fits = measure(whole) <= lengthLeft;
-    const deleted = fits ? whole : { ...whole, objects: whole.objects.filter(isClaimObject), isTooLarge: true };
-    if (!fits && earlier?.deleted.isTooLarge !== true)
+    // The rest of the namespace must leave space for the applications that follow.
+    const deleted = shrink(whole, lengthLeft, lengthLeft / (built.length - index));
+    if (deleted.isTooLarge === true && earlier?.deleted.isTooLarge !== true)
       request.warn(`the objects of ${application.name} are too large to keep: only its data can be restored`);
+    else if (deleted !== whole)
+      request.warn(
+        `the namespace is too large to keep: ${application.name} returns only with policies, quotas and roles`,
+      );
     if (measure(deleted) > lengthLeft) continue;
     if (isWhole && application.workloads.length > 0)
       request.warn(`the namespace has an application. ${describeWayBack(application)}`);
@@ -114,6 +125,15 @@ async function keep(context: AdmissionContext, request: AdmissionRequest): Promi
     writes = mergeSideWrites(writes, await markVolumes(context, application, present));
   }
   return writes;
+}
+
+/** Gives up the rest of the namespace first, and then all but the claims. The guards stay in any case. */
+function shrink(whole: DeletedApplication, lengthMax: number, share: number): DeletedApplication {
+  const guards = whole.neighbours?.filter(({ object }) => isGuard(object));
+  const guarded = guards?.length === whole.neighbours?.length ? whole : { ...whole, neighbours: guards };
+  if (measure(whole) <= share) return whole;
+  if (measure(guarded) <= lengthMax) return guarded;
+  return { ...guarded, objects: whole.objects.filter(isClaimObject), isTooLarge: true };
 }
 
 /** Returns undefined if nothing is to keep. The applications of a namespace that is being deleted were kept when that began. */
@@ -144,7 +164,8 @@ async function findAffected(
   const frame = [...owners, ...others].map(toPlain);
   const isValue = isSecret(oldObject) || isConfigMap(oldObject);
   if (listAffected(isValue ? [...frame, toPlain(oldObject)] : frame).length === 0) return undefined;
-  const objects = [...frame, ...(await read([...valueResources, "serviceaccounts"])).map(toPlain)];
+  const values = await read([...valueResources, "serviceaccounts", "rolloutstates"]);
+  const objects = withRunningValues([...owners, ...others, ...values]).map(toPlain);
   const volumes = (await read(["persistentvolumes"])).filter(isVolume);
   const contents: NamespaceContents = {
     home: toPlain(home),

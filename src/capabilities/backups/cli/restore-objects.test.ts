@@ -470,22 +470,6 @@ it("sends the user to `restore claim` for a namespace that is newer than a repea
   expect(err).toMatch(/create the namespace and its claims, then run `bramble backup restore claim`/);
 });
 
-it("warns of a workload that gets a value which was undone", async () => {
-  const labels = { app: "web" };
-  const annotations = { "bramble.io/values-differ": "the pods run earlier values (configmap/sensor: MODE)" };
-  const template = { metadata: { labels }, spec: { containers: [{ name: "main", image: "web" }] } };
-  const workload = {
-    apiVersion: "apps/v1",
-    kind: "DaemonSet",
-    metadata: { name: "web", namespace: "default", annotations },
-    spec: { selector: { matchLabels: labels }, template },
-  };
-  const items = [{ apiVersion: "v1", kind: "Namespace", metadata: { name: "default" } }, workload];
-  const { code, err } = await restoreNamespace("0000000a", { backups: ownBackups }, items);
-  expect(err).toMatch(/web starts with values that its pods did not run.*Correct its.*configmap\/sensor: MODE/);
-  expect(code).toBe(0);
-});
-
 describe("a namespace that is newer than a backup", () => {
   const namespacePath = "/api/v1/namespaces/default";
   const enforce = "pod-security.kubernetes.io/enforce";

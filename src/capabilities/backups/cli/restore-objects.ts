@@ -6,6 +6,8 @@ import {
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { findApplication } from "../../../api/rules/applications/read-applications.ts";
+import { makesPods } from "../../../api/rules/manifests/plan-prune.ts";
+import { normalizeAbsolutePath } from "../../../api/rules/volumes/data-path.ts";
 import { explainOtherBoard, ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { createUnlessExists } from "../../../api/typed-requests.ts";
 import { holdAnnotation } from "../../../api/volume-names.ts";
@@ -13,9 +15,7 @@ import { formatObjectName, type ObjectSession } from "../../../cli/objects/objec
 import type { PlainObject } from "../../../cli/objects/plain-object.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { valuesWarnings } from "../../rollouts/contract/annotations.ts";
 import { splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
-import { normalizeAbsolutePath } from "../../volumes/contract/host-paths.ts";
 import {
   areSavedAtOneMoment,
   type Backup,
@@ -24,6 +24,7 @@ import {
 } from "../contract/backup-catalogue.ts";
 import { oldestAllowedMs } from "../contract/backups-since.ts";
 import { pathKey } from "../contract/path-key.ts";
+import { limitsPods } from "../contract/restorable-objects.ts";
 import {
   type ChoiceFlags,
   chooseRestore,
@@ -204,15 +205,16 @@ export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags
   await restoreGroupsOf(undefined);
   const boards = [...byBoard.keys()].filter((board) => board !== undefined);
   const missed = await restoreBoards(session, await sortOutBoards(session, boards), restoreGroupsOf);
-  let isComplete = true;
+  const failed: PlainObject[] = [];
   for (const object of objects.filter((each) => !isClaimManifest(each))) {
+    if (makesPods(object) && failed.some(limitsPods)) break;
     await createIfMissing(session, object).catch((thrown: unknown) => {
-      isComplete = false;
+      failed.push(object);
       io.err(`${object.kind} ${object.metadata.name} is not restored: ${messageOf(thrown)}\n`);
     });
   }
   for (const claim of created) await waitForClaimData(session, claim, flags);
-  if (!isComplete)
+  if (failed.length > 0)
     throw new UsageError(`some objects of ${namespace} are not restored: fix the errors above, then run this again`);
   requireAllBoards(missed, `bramble backup restore app/NAME -n ${namespace} --backup ${request.backup}`);
   io.out(`The namespace ${namespace} is restored from the backup ${request.backup}.\n`);
@@ -254,12 +256,6 @@ function withRestoreRequest(manifest: PlainObject, request: RestoreRequest): Pla
 
 async function createIfMissing(session: ObjectSession, object: PlainObject): Promise<void> {
   const kind = session.kinds.kindOfObject(object.apiVersion, object.kind);
-  if (!(await createUnlessExists(session, kind, object))) return;
-  const name = formatObjectName(kind, object.metadata.name ?? "");
-  session.io.out(`${name} created\n`);
-  // A backup does not restore revisions, so the earlier values that the pods ran after an undo are gone.
-  for (const warning of valuesWarnings({ metadata: { annotations: object.metadata.annotations } }))
-    session.io.err(
-      `Warning: ${name} starts with values that its pods did not run at the time of the backup, and may fail. Correct its ConfigMaps and Secrets. Its warning at that time was: ${warning}\n`,
-    );
+  if (await createUnlessExists(session, kind, object))
+    session.io.out(`${formatObjectName(kind, object.metadata.name ?? "")} created\n`);
 }

@@ -35,6 +35,8 @@ const prefix = definitionPrefix.bramble;
 
 /** The condition that is true if the last run saved everything. Otherwise its message has cause and remedy. */
 export const backedUpCondition = "BackedUp";
+/** The reason of that condition if nothing has failed, but some data had to wait, as on a board that is away. */
+export const partlySavedReason = "PartlySaved";
 /** A reason of `BackedUp`: a stolen board could open the repository, so the fleet's present state was left out. */
 export const exposedReason = "RepositoryExposed";
 /** Reasons for which a board's own claims are not saved. None of them fails the run. */
@@ -77,9 +79,10 @@ const specSchema = define(
       `${prefix}.BackupClaims`,
       "The claims that are saved.",
       { namespaces: textList, selector: labelSelectorSchema.optional() },
-      { namespaces: "Only claims of these namespaces.", selector: "Only claims with these labels." },
+      { namespaces: "Only the claims and folders of these namespaces.", selector: "Only claims with these labels." },
     ).optional(),
     includeMetered: flag,
+    exclude: textList,
     hostPaths: textList,
     maxPauseSeconds: int32Value.default(30),
     checkEveryDays: int32Value.default(7),
@@ -95,9 +98,11 @@ const specSchema = define(
     suspend: "Makes backups only on request.",
     keep: "How many backups are kept.",
     claims: "The claims that are saved; all by default.",
-    includeMetered: "Also saves the own claims of metered boards, whose changes then cross their links.",
+    includeMetered: "Also saves the own claims and folders of metered boards, whose changes then cross their links.",
+    exclude:
+      "Data that is not saved: a claim as `NAMESPACE/NAME`, or the folders at or below a path, such as `/srv/media`, `shed:/srv/media` or `nas:/export`.",
     hostPaths:
-      "Directories of the boards, such as `/srv` or `shed:/srv`. Writable hostPaths of pods, and volumes that were created by hand, are saved if they are at or below one of these; by default none are.",
+      "Directories, such as `/srv` or `shed:/srv`, below which folders are saved in any case: also through a symbolic link, from a metered board, or for a namespace that `claims` leaves out.",
     maxPauseSeconds: "The longest time for which a claim's pods are paused. With 0 they never are.",
     checkEveryDays: "The time between two checks of the repository.",
   },
@@ -297,6 +302,7 @@ function validateSpec(spec: BackupScheduleSpec): Cause[] {
     ...validateEach(claims?.namespaces, "spec.claims.namespaces", (name, path) => validateText(name, dnsLabel, path)),
     ...validateLabelSelector(claims?.selector, "spec.claims.selector"),
     ...validateEach(spec.hostPaths, "spec.hostPaths", (entry, path) => validateText(entry, checkHostPathEntry, path)),
+    ...validateEach(spec.exclude, "spec.exclude", (entry, path) => validateText(entry, checkExcludedEntry, path)),
     ...validateRange("spec.maxPauseSeconds", spec.maxPauseSeconds, 0, 55),
     ...validateRange("spec.checkEveryDays", spec.checkEveryDays, 1, 365),
   ];
@@ -307,6 +313,11 @@ function checkHostPathEntry(entry: string): string | undefined {
   if (!path.startsWith("/") || path.split("/").includes(".."))
     return 'must be an absolute path without "..", perhaps after the name of a board and a colon';
   return board === undefined ? undefined : dnsSubdomain(board);
+}
+
+function checkExcludedEntry(entry: string): string | undefined {
+  if (/^[a-z\d-]+\/[a-z\d.-]+$/.test(entry) || checkHostPathEntry(entry) === undefined) return undefined;
+  return "must be a claim as NAMESPACE/NAME, or an absolute path, perhaps after the name of a board and a colon";
 }
 
 function checkCronSchedule(text: string): string | undefined {

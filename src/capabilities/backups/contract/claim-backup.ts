@@ -4,12 +4,14 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
+import { perBoardVolumeOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { type BoardPath, findManualVolumePaths } from "../../volumes/contract/host-paths.ts";
 import { asideOfAnnotation } from "../../volumes/contract/volume-names.ts";
 import type { BackedUpSource, BackupSchedule, BackupScheduleSpec } from "./backup-schedule.ts";
 import { listsFormerFolder } from "./former-folder-keys.ts";
+import { findListedRoot } from "./path-key.ts";
 import { statusEntriesByKey } from "./source-entries.ts";
 
 /** Whether the claim is for an ephemeral volume or for replaced data. Backups and restores skip such claims. */
@@ -23,7 +25,19 @@ export function isSelectedForBackup(spec: BackupScheduleSpec, claim: PersistentV
   const isChosen =
     (claims?.namespaces?.includes(namespace) ?? true) &&
     (claims?.selector === undefined || matchesLabelSelector(claims.selector, labels));
-  return !isTemporaryClaim(claim) && (isChosen || listsFormerFolder(spec, claim));
+  return !isTemporaryClaim(claim) && !isExcluded(spec, claim) && (isChosen || listsFormerFolder(spec, claim));
+}
+
+/** The name of a global service's volume stands for its claims on all boards. */
+function isExcluded({ exclude = [] }: BackupScheduleSpec, claim: PersistentVolumeClaim): boolean {
+  const { namespace, name } = claim.metadata;
+  return [name, perBoardVolumeOf(claim) ?? name].some((each) => exclude.includes(`${namespace}/${each}`));
+}
+
+/** Whether the schedule saves a folder to which a pod of the namespace writes. An NFS server counts as a board here. */
+export function isPathSelected(spec: BackupScheduleSpec, place: BoardPath, namespace: string): boolean {
+  if (findListedRoot(spec.exclude, place) !== undefined) return false;
+  return (spec.claims?.namespaces?.includes(namespace) ?? true) || findListedRoot(spec.hostPaths, place) !== undefined;
 }
 
 /** The time of the claim's newest backup, not counting backups on the system disk of the claim's own board. */

@@ -2,10 +2,12 @@
  * Release 0.9.0 saved a board's own volume as a path, if the schedule listed its folder. The claim that has taken the
  * folder over goes on with those backups.
  */
+
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { formerFolderOfNamespace, formerFoldersRoot } from "../../../api/rules/volumes/former-folders.ts";
 import { namePerBoardClaim, ownBoardOf, perBoardVolumeOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { findBackupRoot, parsePathKey } from "./path-key.ts";
+import type { BackupScheduleSpec } from "./backup-schedule.ts";
+import { findListedRoot, parsePathKey } from "./path-key.ts";
 
 /** Returns `shop/data.shed` for the key of that claim's former folder; undefined for other keys. */
 export function claimKeyOfFormerFolder(key: string): string | undefined {
@@ -17,10 +19,10 @@ export function claimKeyOfFormerFolder(key: string): string | undefined {
 }
 
 /** Whether the schedule's `hostPaths` list the claim's former folder. That still asks for a backup of this data. */
-export function listsFormerFolder(spec: Parameters<typeof findBackupRoot>[0], claim: PersistentVolumeClaim): boolean {
+export function listsFormerFolder({ hostPaths }: BackupScheduleSpec, claim: PersistentVolumeClaim): boolean {
   const board = ownBoardOf(claim);
   const volume = perBoardVolumeOf(claim);
   if (board === undefined || volume === undefined) return false;
   const path = `${formerFolderOfNamespace(claim.metadata.namespace ?? "")}/${volume}`;
-  return findBackupRoot(spec, { board, path }) !== undefined;
+  return findListedRoot(hostPaths, { board, path }) !== undefined;
 }

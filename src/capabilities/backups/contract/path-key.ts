@@ -1,6 +1,7 @@
 /** Names the path of a board in backups and schedules, and finds the entry of a schedule that saves it. */
+import { normalizeAbsolutePath } from "../../../api/rules/volumes/data-path.ts";
 import { isWithin } from "../../../lib/is-within.ts";
-import { type BoardPath, normalizeAbsolutePath } from "../../volumes/contract/host-paths.ts";
+import type { BoardPath } from "../../volumes/contract/host-paths.ts";
 
 /** Returns a key such as `shed:/srv/data`. The colon distinguishes it from the key of a claim. */
 export function pathKey({ board, path }: BoardPath): string {
@@ -13,12 +14,9 @@ export function parsePathKey(key: string): BoardPath | undefined {
   return board === undefined || path === undefined ? undefined : { board, path };
 }
 
-/** The longest entry of the schedule's `hostPaths` that contains the path; undefined if the path is not saved. */
-export function findBackupRoot(
-  { hostPaths = [] }: { readonly hostPaths?: readonly string[] | undefined },
-  { board, path }: BoardPath,
-): string | undefined {
-  const roots = hostPaths.flatMap((entry) => {
+/** The longest of the entries that contains the path. An entry is a path, perhaps after a board and a colon. */
+export function findListedRoot(entries: readonly string[] | undefined, { board, path }: BoardPath): string | undefined {
+  const roots = (entries ?? []).flatMap((entry) => {
     const chosen = parsePathKey(entry) ?? { board, path: entry };
     const root = normalizeAbsolutePath(chosen.path);
     return chosen.board === board && root !== undefined && isWithin(path, root) ? [root] : [];

@@ -1,10 +1,13 @@
 /** The paths in backups that a board's pods mount. The board gets them in its slice, and does not create them empty. */
+
 import { z } from "zod";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
 import { claimOfVolume } from "../../../api/pod-claims.ts";
+import { normalizeAbsolutePath } from "../../../api/rules/volumes/data-path.ts";
 import { toShellWord } from "../../../lib/quote-for-shell.ts";
-import { type BoardPath, normalizeAbsolutePath } from "../../volumes/contract/host-paths.ts";
+import type { BoardPath } from "../../volumes/contract/host-paths.ts";
 
 /** The kind of the object in a slice. It has the board's name, and is not stored in the API. */
 export const savedPathsKind = "SavedPaths";
@@ -49,4 +52,9 @@ export function describeMissingPath(saved: SavedPath, node: string): string {
     `To restore it: \`${restore}\``,
     `To start empty, create it on ${node}, as with \`mkdir -p ${toShellWord(path)}\``,
   ].join(". ");
+}
+
+/** A pod of a DaemonSet or a BoardJob has data of its own on each board. */
+export function runsOnEachBoard(pod: Pod): boolean {
+  return ["DaemonSet", "BoardJob"].includes(controllerOf(pod)?.kind ?? "");
 }

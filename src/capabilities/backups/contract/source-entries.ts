@@ -4,7 +4,7 @@ import { memoize } from "../../../lib/memoize.ts";
 import type { ClaimName } from "../../volumes/contract/claim-groups.ts";
 import type { Backup } from "./backup-catalogue.ts";
 import type { BackedUpSource, BackupSchedule } from "./backup-schedule.ts";
-import { findBackupRoot, parsePathKey, pathKey } from "./path-key.ts";
+import { findListedRoot, parsePathKey, pathKey } from "./path-key.ts";
 
 type Lists = Pick<BackupSchedule["status"], "claims" | "hostPaths">;
 export type Entries = ReadonlyMap<string, BackedUpSource>;
@@ -28,13 +28,13 @@ export function toStatusLists(entries: Entries): Lists {
   return { claims, hostPaths: hostPaths.length === 0 ? undefined : hostPaths };
 }
 
-/** Returns an entry for the newest backup of each path that the schedule still chooses. `own` is sorted newest first. */
+/** Returns an entry for the newest backup of each path that the schedule does not exclude. `own` is sorted newest first. */
 export function listSavedPaths(spec: BackupSchedule["spec"], own: readonly Backup[]): Entries {
   const entries = new Map<string, BackedUpSource>();
   for (const { timeMs, claims } of own) {
     for (const { claim: key, bytes } of claims) {
       const place = parsePathKey(key);
-      if (place !== undefined && findBackupRoot(spec, place) !== undefined && !entries.has(key))
+      if (place !== undefined && findListedRoot(spec.exclude, place) === undefined && !entries.has(key))
         entries.set(key, { time: formatTime(timeMs), bytes });
     }
   }

@@ -2,6 +2,7 @@
 
 import { useSignal } from "@preact/signals";
 import { apiPath } from "../../../api/api-path.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
 import { isTimeZone, runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
 import { ColumnHeads } from "../../../dashboard/parts/column-heads.tsx";
@@ -14,11 +15,13 @@ import { now, session } from "../../../dashboard/store.ts";
 import {
   type BackupSchedule,
   type BackupScheduleSpec,
+  backedUpCondition,
   buildBackupNowPatch,
   formatRepositoryLocation,
   isBackupRequested,
   mostImportantCondition,
   nextScheduledMs,
+  partlySavedReason,
 } from "../contract/backup-schedule.ts";
 import { parseClaimKey, statusEntriesByKey } from "../contract/source-entries.ts";
 import { administratorRight, backupsHref, restoreHref, schedulesRight } from "./backup-links.ts";
@@ -116,7 +119,7 @@ function describeState(
   if (condition?.status === "False") return { tone: "bad", word: "Failed", text };
   if (Date.parse(staleTime ?? "") <= nowMs) return { tone: "bad", word: "Overdue", text: "the last backup is too old" };
   if (condition === undefined) return { tone: "quiet", word: "New", text: "no backup has been made yet" };
-  const isPartial = schedule.status.boards?.some(({ since }) => since !== undefined) === true;
+  const isPartial = findCondition(schedule.status.conditions, backedUpCondition)?.reason === partlySavedReason;
   return isPartial ? { tone: "warning", word: "Partly saved", text } : { tone: "good", word: "Saved", text };
 }
 

@@ -23,7 +23,7 @@ export interface ScheduleFields {
   readonly namespaces: string;
   readonly labels: string;
   readonly includeMetered: boolean;
-  readonly hostPaths: readonly { readonly path: string }[];
+  readonly exclude: readonly { readonly path: string }[];
   /** A key of `timePresets`, or `other` for `cron`, or `request` for a suspended schedule. */
   readonly when: string;
   readonly cron: string;
@@ -83,7 +83,7 @@ export function readScheduleFields(schedule: BackupSchedule | undefined): Schedu
     namespaces: spec.claims?.namespaces?.join(", ") ?? "",
     labels: formatLabels(spec),
     includeMetered: spec.includeMetered === true,
-    hostPaths: (spec.hostPaths ?? []).map((path) => ({ path })),
+    exclude: (spec.exclude ?? []).map((path) => ({ path })),
     when: spec.suspend === true ? "request" : preset,
     cron: spec.schedule,
     timeZone: spec.timeZone ?? "",
@@ -173,7 +173,7 @@ function buildSpec(fields: ScheduleFields, before: BackupScheduleSpec): BackupSc
   const repository = buildRepository(fields, before.repository);
   const namespaces = splitList(fields.namespaces);
   const selector = fields.labels === formatLabels(before) ? before.claims?.selector : parseLabels(fields.labels);
-  const hostPaths = fields.hostPaths.map(({ path }) => path.trim()).filter((path) => path !== "");
+  const exclude = fields.exclude.map(({ path }) => path.trim()).filter((path) => path !== "");
   const spec: BackupScheduleSpec = {
     ...before,
     repository,
@@ -193,7 +193,7 @@ function buildSpec(fields: ScheduleFields, before: BackupScheduleSpec): BackupSc
         ? undefined
         : { namespaces: namespaces.length === 0 ? undefined : namespaces, selector },
     includeMetered: fields.includeMetered || undefined,
-    hostPaths: hostPaths.length === 0 ? undefined : hostPaths,
+    exclude: exclude.length === 0 ? undefined : exclude,
     maxPauseSeconds: parseCount(fields.maxPauseSeconds, "Longest pause") ?? newSpec.maxPauseSeconds,
     checkEveryDays: parseCount(fields.checkEveryDays, "Days between checks") ?? newSpec.checkEveryDays,
   };

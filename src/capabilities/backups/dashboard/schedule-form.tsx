@@ -87,28 +87,34 @@ function SourceFields({ draft }: { readonly draft: Draft<ScheduleFields> }) {
       <fieldset class="form-group">
         <legend>What</legend>
         <p class="hint">
-          Every backup has the fleet's objects and Secrets, and the data of the claims. You can limit the claims:
+          Every backup has the fleet's objects and Secrets, and the claims and folders that applications write to. You
+          can limit the data:
         </p>
         <div class="form-row">
           <TextField label="Only these namespaces" placeholder="all" {...bindText(draft, "namespaces")} />
           <TextField label="Only claims with these labels" placeholder="backup=yes" {...bindText(draft, "labels")} />
         </div>
         <CheckField
-          label="Also save the own claims of metered boards"
+          label="Also save the own data of metered boards"
           value={draft.value.includeMetered}
           onChange={(includeMetered) => draft.set({ includeMetered })}
         />
       </fieldset>
       <ListField
-        label="Folders of boards"
-        hint="A folder that an application uses directly is saved only if it is at or below one of these. Write shed:/srv for one board."
-        noun="folder"
+        label="Leave out"
+        hint="A folder such as /srv/media, shed:/srv/media for one board, or a claim as NAMESPACE/NAME."
+        noun="exclusion"
         emptyRow={{ path: "" }}
-        value={draft.value.hostPaths}
-        onChange={(hostPaths) => draft.set({ hostPaths })}
+        value={draft.value.exclude}
+        onChange={(exclude) => draft.set({ exclude })}
       >
         {(row, set) => (
-          <TextField label="Folder" suggestions={[...written]} value={row.path} onChange={(path) => set({ path })} />
+          <TextField
+            label="Folder or claim"
+            suggestions={[...written]}
+            value={row.path}
+            onChange={(path) => set({ path })}
+          />
         )}
       </ListField>
     </>

@@ -60,8 +60,8 @@ import { isCheckDue, isDueByClock, notPrunedReason, planRun, type Scope } from "
 import type { BackupPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
 import { planRemoval, type Removal } from "./retention.ts";
-import { describeSuccessfulRun, summarizeSaveFailures } from "./run-messages.ts";
-import { planSaveGroups, type Source, splitOffBoardless, toClaimSources } from "./sources.ts";
+import { describeSuccessfulRun, nameSuccess, reportUnsavedExports, summarizeSaveFailures } from "./run-messages.ts";
+import { listUnsavedExports, planSaveGroups, type Source, splitOffBoardless, toClaimSources } from "./sources.ts";
 
 type Status = BackupSchedule["status"];
 
@@ -137,7 +137,10 @@ export class BackupRun {
       });
       this.#setBoards(boards.addTo(this.#status.boards ?? []));
       const problem =
-        unsaved ?? summarizeSaveFailures(statusEntriesByKey(this.#status)) ?? (unpruned && pruneFailedError(unpruned));
+        unsaved ??
+        summarizeSaveFailures(statusEntriesByKey(this.#status)) ??
+        reportUnsavedExports(listUnsavedExports(this.#schedule.spec, [...this.#context.pods.values()])) ??
+        (unpruned && pruneFailedError(unpruned));
       if (unsaved === undefined && this.#exposure !== undefined)
         throw oldStateError(this.#exposure, this.#stateTimeMs, problem);
       if (problem !== undefined) throw problem;
@@ -148,7 +151,7 @@ export class BackupRun {
     ]
       .flat()
       .join("; ");
-    this.#setCondition(backedUpCondition, failure, "Saved", success);
+    this.#setCondition(backedUpCondition, failure, nameSuccess(statusEntriesByKey(this.#status)), success);
     return { ...this.#statusWithUnusedPaths(), running: undefined };
   }
 
@@ -259,7 +262,8 @@ export class BackupRun {
     const volumeNamed = (name: string) => volumes.get(name);
     const objects = { claims: Array.from(claims.values()), volumeNamed, pods: Array.from(pods.values()), ties };
     const planned = Map.groupBy(planSaveGroups(this.#schedule.spec, objects), ownBoardOfGroup);
-    const ownBoards = new Set(objects.claims.flatMap((claim) => ownBoardOf(claim) ?? []));
+    const boards = [...planned.keys()].filter((board) => board !== undefined);
+    const ownBoards = new Set([...boards, ...objects.claims.flatMap((claim) => ownBoardOf(claim) ?? [])]);
     session.expectBoards(ownBoards);
     const run = { schedule: this.#schedule, scope: this.#scope, owner: this.#owner, startMs: this.#startMs };
     const saver = new GroupSaver({ ...run, session, nodes, earlier, known, ownBoards });
@@ -268,7 +272,6 @@ export class BackupRun {
         await this.#reportStep(`saving ${group.map(({ key }) => describeClaimOrPath(key)).join(", ")}`);
       await saver.save(group);
     }
-    const boards = [...planned.keys()].filter((board) => board !== undefined);
     const save = async (board: string, ended: AbortSignal) => {
       for (const group of this.#rereadGroups(planned.get(board))) await saver.saveOwn(board, group, ended);
     };

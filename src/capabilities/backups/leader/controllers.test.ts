@@ -847,18 +847,31 @@ describe("paths of boards", () => {
   const keysOf = () => parseBackups(boards.snapshots).map(({ claims }) => claims.map(({ claim }) => claim));
 
   beforeEach(async () => {
-    const paths = [`${path}/`, "/media", "/srv/docker.sock"].map((each) => ({ hostPath: { path: each } }));
+    const paths = [`${path}/`, "/srv/docker.sock"].map((each) => ({ hostPath: { path: each } }));
     await createPod("app", "b2", [claimed("a"), ...paths]);
     boards.files.set(path, 1);
   });
 
-  it("are saved only where the schedule says so, in one pause with their pod's claims", async () => {
-    await createSchedule({ keep: { last: 1 }, hostPaths: ["b3:/media"] });
-    expect(keysOf()).toEqual([["default/a", "default/b"]]);
-    await send("PATCH", schedulePath, { spec: { hostPaths: ["/srv"] } });
-    await pass();
+  it("are saved by default, in one pause with their pod's claims", async () => {
+    await createSchedule({ keep: { last: 1 } });
     expect(parseBackups(boards.snapshots)[0]?.groups).toEqual([[`b2:${path}`, "default/a"]]);
     expect((await status()).hostPaths).toMatchObject([{ board: "b2", path, bytes: 1_000 }]);
+    expect(await reasons()).toMatchObject({ BackedUp: "Saved" });
+  });
+
+  it("are left out, like claims, only by name", async () => {
+    await createSchedule({ exclude: ["b2:/srv", "default/b"] });
+    expect([keysOf(), await reasons()]).toMatchObject([[["default/a"]], { BackedUp: "Saved" }]);
+  });
+
+  it("on an NFS server fail the run until they are excluded", async () => {
+    await createPod("photos", "b2", [{ nfs: { server: "nas", path: "/photos" } }]);
+    await createSchedule();
+    expect(await reasons()).toMatchObject({ BackedUp: "ClaimsFailed" });
+    expect(await message()).toContain("the NFS export nas:/photos was not saved");
+    await send("PATCH", schedulePath, { spec: { exclude: ["nas:/photos"] } });
+    await pass();
+    expect(await reasons()).toMatchObject({ BackedUp: "Saved" });
   });
 
   it("keep their backups when they come up empty, or as a new directory", async () => {
@@ -976,7 +989,7 @@ describe("the boards' own claims", () => {
     const { lastBackupTime: since } = await status();
     await passNights(4, 5);
     expect([(await reasons())["BackedUp"], await trouble(), await unsavedTrouble()]).toEqual([
-      "Saved",
+      "PartlySaved",
       undefined,
       undefined,
     ]);
@@ -1085,7 +1098,7 @@ describe("the boards' own claims", () => {
     await send("PATCH", "/api/v1/nodes/s1", { metadata: { annotations: { "bramble.io/metered": "true" } } });
     await api.send("DELETE", "/api/v1/nodes/s3");
     await createSchedule();
-    expect([(await reasons())["BackedUp"], saveJobs().map(({ node }) => node)]).toEqual(["Saved", ["s2"]]);
+    expect([(await reasons())["BackedUp"], saveJobs().map(({ node }) => node)]).toEqual(["PartlySaved", ["s2"]]);
     expect((await status()).boards).toEqual([
       { name: "s1", reason: "Metered" },
       { name: "s3", reason: "BoardRemoved" },

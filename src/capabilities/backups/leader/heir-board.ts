@@ -7,7 +7,7 @@ import type { BoardPath } from "../../volumes/contract/host-paths.ts";
 import { volumeDisksAnnotation } from "../../volumes/contract/volume-names.ts";
 import { type Backup, findLastGroupBackup, findSavedClaim, type SavedClaim } from "../contract/backup-catalogue.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
-import { findBackupRoot, parsePathKey, pathKey } from "../contract/path-key.ts";
+import { findListedRoot, parsePathKey, pathKey } from "../contract/path-key.ts";
 
 interface Heir {
   readonly node: string;
@@ -57,7 +57,7 @@ export function listSavedFolders(
     const key = pathKey({ board, path });
     const chosen = findLastGroupBackup(backups, backup.id, key);
     const saved = chosen && findSavedClaim(chosen, key);
-    const root = findBackupRoot(schedule?.spec ?? {}, { board, path }) ?? "/";
+    const root = findListedRoot(schedule?.spec.hostPaths, { board, path }) ?? "/";
     return chosen && saved ? [{ board, path, root, saved, backup: chosen.id, timeMs: chosen.timeMs }] : [];
   });
   const covers = (outer: SavedFolder, inner: SavedFolder) =>
@@ -68,11 +68,16 @@ export function listSavedFolders(
     .sort((one, other) => one.path.length - other.path.length);
 }
 
-/** Lets an entry such as `shed:/srv` go on saving the folder, on the board that has it now. */
+/** Lets an entry such as `shed:/srv` go on naming the folder, on the board that has it now. */
 export function withPathsOnHeir(schedule: BackupSchedule, lost: string | undefined, node: string): BackupSchedule {
-  const hostPaths = schedule.spec.hostPaths?.map((entry) => {
+  const move = (entry: string) => {
     const place = parsePathKey(entry);
     return place !== undefined && place.board === lost ? pathKey({ ...place, board: node }) : entry;
-  });
-  return hostPaths === undefined ? schedule : { ...schedule, spec: { ...schedule.spec, hostPaths } };
+  };
+  const { hostPaths, exclude } = schedule.spec;
+  const lists = {
+    ...(hostPaths && { hostPaths: hostPaths.map(move) }),
+    ...(exclude && { exclude: exclude.map(move) }),
+  };
+  return { ...schedule, spec: { ...schedule.spec, ...lists } };
 }

@@ -36,7 +36,7 @@ const objects = {
   claims: ["lost", "kept", "hand"].map(claimOn),
   pods: [
     objectOf("Pod", "web", { spec: { nodeName: "lost" } }, ownedBy("ReplicaSet")),
-    objectOf("Pod", "alone", { spec: { nodeName: "lost" } }),
+    objectOf("Pod", "alone", { spec: { nodeName: "lost", restartPolicy: "Always" } }),
     objectOf("Pod", "running", { spec: { nodeName: "kept" } }, ownedBy("ReplicaSet")),
   ],
   schedules: [objectOf("BackupSchedule", "nightly", { spec: { repository: "/mnt/old", board: "lost" } })],
@@ -89,7 +89,7 @@ it("frees what lost boards had, and leaves kept boards alone", () => {
   ]);
   const [pod, claim, volume, , schedule]: readonly Loose[] = put;
   expect([pod.spec, claim.spec, schedule.spec]).toEqual([
-    {},
+    { restartPolicy: "Always" },
     { hold: expect.objectContaining({ id: "search" }) },
     { repository: "/mnt/new", board: "new" },
   ]);
@@ -205,6 +205,8 @@ it("brings a namespace back without what controllers make, but with their Secret
     ...objects.pods,
     objectOf("Secret", "certificate", {}, ownedBy("Ingress")),
     objectOf("Job", "migrate"),
+    objectOf("BoardJob", "once"),
+    objectOf("Pod", "once", { spec: { restartPolicy: "Never" } }),
     objectOf("Service", "web", { spec: { clusterIP: "10.43.0.7", clusterIPs: ["10.43.0.7"] } }),
     objectOf("ConfigMap", "other", {}, { namespace: "other" }),
     objectOf("Namespace", "shop", {}, { namespace: undefined, uid: "old" }),
@@ -222,11 +224,15 @@ it("restores the Endpoints that a person wrote, but not those of the controller"
 });
 
 it("restores a pod without the containers of kubectl debug", () => {
-  const pods = [objectOf("Pod", "alone", { spec: { nodeName: "lost", ephemeralContainers: [{ name: "debug" }] } })];
+  const pods = [
+    objectOf("Pod", "alone", {
+      spec: { nodeName: "lost", restartPolicy: "Always", ephemeralContainers: [{ name: "debug" }] },
+    }),
+  ];
   const manifests = namespaceManifests(pods, "shop", { schedule: "nightly", backup: "0000000a" });
   const { put } = planLostBoardRemoval({ ...objects, pods }, fleet);
   const restored: readonly Loose[] = [...manifests, ...put].filter(({ kind }) => kind === "Pod");
-  expect(restored.map(({ spec }) => spec)).toEqual([{}, {}]);
+  expect(restored.map(({ spec }) => spec)).toEqual([{ restartPolicy: "Always" }, { restartPolicy: "Always" }]);
 });
 
 it("gives a board of another name the labels and the folders of the only one", () => {

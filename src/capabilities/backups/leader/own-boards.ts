@@ -1,7 +1,6 @@
 /** Decides which boards' own claims a run leaves out, and says so in the schedule's status. Pure. */
 
 import { isNodeReady, type Node } from "../../../api/kinds/node.ts";
-import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { formatBoardNames } from "../../../lib/board-names.ts";
 import { isMetered } from "../../volumes/contract/suited-boards.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
@@ -14,9 +13,10 @@ import {
   unfinishedReason,
 } from "../contract/backup-schedule.ts";
 import { listsFormerFolder } from "../contract/former-folder-keys.ts";
+import { findListedRoot } from "../contract/path-key.ts";
 import type { Entries } from "../contract/source-entries.ts";
 import { awaitsCatchUp, isFailure } from "./plan.ts";
-import type { Source } from "./sources.ts";
+import { ownBoardOfSource, type Source } from "./sources.ts";
 
 const boardsNamedMax = 5;
 
@@ -25,9 +25,9 @@ export const unfinishedError = new BackupError(unfinishedReason, "its board is s
 const removedError = new BackupError(removedReason, "its board is no longer in the fleet");
 const meteredError = new BackupError(meteredReason, "its board is metered");
 
-/** The board whose own claims are in the group; undefined for any other group. */
+/** The board whose own claims or folders are in the group; undefined for any other group. */
 export function ownBoardOfGroup(group: readonly Source[]): string | undefined {
-  return group.flatMap((source) => (source.type === "claim" ? (ownBoardOf(source.claim) ?? []) : []))[0];
+  return group.flatMap((source) => ownBoardOfSource(source) ?? [])[0];
 }
 
 /** Why a member of a board's own group is not saved now. A metered board still saves what `hostPaths` asks for. */
@@ -37,8 +37,9 @@ export function explainLeftOut(
   node: Node | undefined,
 ): BackupError | undefined {
   if (node === undefined) return removedError;
-  const isWanted = spec.includeMetered === true || source.type === "path" || listsFormerFolder(spec, source.claim);
-  if (isMetered(node) && !isWanted) return meteredError;
+  const isListed =
+    source.type === "path" ? findListedRoot(spec.hostPaths, source) : listsFormerFolder(spec, source.claim);
+  if (isMetered(node) && spec.includeMetered !== true && !isListed) return meteredError;
   return isNodeReady(node) ? undefined : ownBoardOfflineError;
 }
 

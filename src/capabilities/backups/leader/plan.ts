@@ -20,11 +20,13 @@ export const notPrunedReason = "NotPruned";
 
 /** The status reasons for claims that a backup skips on purpose. */
 export const restoringReason = "Restoring";
-export const byHandReason = "CreatedByHand";
 export const notCreatedReason = "NotCreatedYet";
+const specialReason = "PathIsSpecial";
+/** The reason for a volume that is on no board. */
+export const byHandReason = "CreatedByHand";
 /** The reasons for which a run leaves a board's own claims out, and still succeeds. */
 export const boardReasons = [offlineReason, unfinishedReason, meteredReason, removedReason];
-const harmlessReasons = [restoringReason, byHandReason, notCreatedReason, ...boardReasons];
+const harmlessReasons = [restoringReason, notCreatedReason, specialReason, ...boardReasons];
 
 /** What a run covers: `all`, or only the `rest` that the last run did not finish. */
 export type Scope = "all" | "rest";
@@ -106,7 +108,12 @@ export function isFailure(reason: string | undefined): boolean {
 
 /** Whether to retry before the next regular run. Not after `PauseTooLong`: each retry would pause the pods. */
 export function isRetriableFailure(reason: string | undefined): boolean {
-  return isFailure(reason) && reason !== "PauseTooLong";
+  return isFailure(reason) && reason !== "PauseTooLong" && reason !== byHandReason;
+}
+
+/** Whether data exists, and the run has not saved it. */
+export function isLeftOut(reason: string | undefined): boolean {
+  return reason !== undefined && ![notCreatedReason, specialReason, removedReason].includes(reason);
 }
 
 /** A backup is too old when the next one is overdue by a whole interval, but by at least an hour and at most a day. */

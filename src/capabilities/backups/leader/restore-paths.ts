@@ -12,7 +12,7 @@ import { findPodsMountingPath } from "../../volumes/contract/host-paths.ts";
 import { describeUnreadableSnapshots, findSavedClaim, parseBackups } from "../contract/backup-catalogue.ts";
 import { BackupError, isTooOldForGroupBackups } from "../contract/backup-jobs.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
-import { findBackupRoot, pathKey } from "../contract/path-key.ts";
+import { findListedRoot, pathKey } from "../contract/path-key.ts";
 import type { PathRestoreRequest } from "../contract/path-restore.ts";
 import type { JobPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
@@ -79,7 +79,8 @@ async function runPathRestore(
         `the pod ${objectKey(above)} mounts a directory above ${path}: stop its workload (a Compose service with \`bramble compose down\`), or restore that directory`,
       );
     const isUsed = findPodsMounting((mounted) => isWithin(mounted, path)).length > 0;
-    const root = findBackupRoot(spec, { board: to, path }) ?? findBackupRoot(spec, { board, path }) ?? "/";
+    const root =
+      findListedRoot(spec.hostPaths, { board: to, path }) ?? findListedRoot(spec.hostPaths, { board, path }) ?? "/";
     return { path, root, snapshot: saved.snapshot, bytes: saved.bytes, isUsed };
   });
   // In one backup, all paths of a board are in the same repository.

@@ -1,11 +1,11 @@
 /** The messages about claims and paths in a schedule's condition. Pure. */
 
 import { BackupError } from "../contract/backup-jobs.ts";
-import type { BackedUpBoard } from "../contract/backup-schedule.ts";
+import { type BackedUpBoard, partlySavedReason } from "../contract/backup-schedule.ts";
 import { parsePathKey } from "../contract/path-key.ts";
 import { describeClaimOrPath, type Entries } from "../contract/source-entries.ts";
 import { describeUnsavedBoards } from "./own-boards.ts";
-import { boardReasons, claimsFailedReason, isFailure } from "./plan.ts";
+import { boardReasons, claimsFailedReason, isFailure, isLeftOut } from "./plan.ts";
 
 export function summarizeSaveFailures(entries: Entries): BackupError | undefined {
   const [first, ...others] = Array.from(entries).filter(([, { reason }]) => isFailure(reason));
@@ -13,6 +13,18 @@ export function summarizeSaveFailures(entries: Entries): BackupError | undefined
   const [key, { message }] = first;
   const more = others.length === 0 ? "" : ` (the schedule's status has ${others.length} more)`;
   return new BackupError(claimsFailedReason, `${describeClaimOrPath(key)} was not saved${more}: ${message}`);
+}
+
+export function reportUnsavedExports([first, ...others]: readonly string[]): BackupError | undefined {
+  if (first === undefined) return undefined;
+  const more = others.length === 0 ? "" : ` (and ${others.length} more)`;
+  const remedy = "back it up on its server, and add it to the schedule's spec.exclude";
+  return new BackupError(claimsFailedReason, `the NFS export ${first}${more} was not saved: ${remedy}`);
+}
+
+/** The reason of a run without a failure. */
+export function nameSuccess(entries: Entries): string {
+  return entries.values().some(({ reason }) => isLeftOut(reason)) ? partlySavedReason : "Saved";
 }
 
 export function describeApart(cause: string): string {

@@ -156,7 +156,7 @@ function claimJobFields(source: ClaimSource) {
   if (board === undefined || path === undefined)
     return new BackupError(
       byHandReason,
-      "its volume was created by hand: add its directory to the schedule's spec.hostPaths, or save its data yourself",
+      `its volume is no folder of a board: save its data yourself, and add ${source.key} to the schedule's spec.exclude`,
     );
   return { type: "claim" as const, claim: namespacedClaimName(source), volume: volume.metadata.name, path };
 }
@@ -168,7 +168,7 @@ function pathJobFields({ board, path, root, claim }: PathSource, { spec, isOlder
       `board ${board} has a release that saves no paths: to back up hostPaths, run \`bramble upgrade\``,
     );
   if (board === spec.board && isWithin(spec.repository, path))
-    return new BackupError("HasRepository", "it contains the repository: move that, or narrow spec.hostPaths");
+    return new BackupError("HasRepository", "it contains the repository: move that, or add the path to spec.exclude");
   return { type: "path" as const, path, root, claim };
 }
 

@@ -5,7 +5,6 @@ import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.t
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import type { SliceExtension } from "../../../boards/slice-extension.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
@@ -13,7 +12,7 @@ import { isWithin } from "../../../lib/is-within.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import type { BoardPath } from "../../volumes/contract/host-paths.ts";
 import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
-import { listMountedHostPaths, type SavedPath, savedPathsKind } from "../contract/saved-paths.ts";
+import { listMountedHostPaths, runsOnEachBoard, type SavedPath, savedPathsKind } from "../contract/saved-paths.ts";
 
 interface PathInBackup extends BoardPath {
   readonly schedule: string;
@@ -46,11 +45,10 @@ export const savedPathSlices: SliceExtension = ({ informers, touchAll }) => {
   function belongsTo(pod: Pod, saved: PathInBackup, board: string): boolean {
     if (!mounts(pod, saved)) return false;
     if (saved.board === board) return true;
-    // A pod of a DaemonSet or a BoardJob, or a further replica, has data of its own on each board.
+    // A further replica has data of its own on its board.
     const staysThere = (other: Pod) =>
       other.spec.nodeName === saved.board && !isTerminating(other) && !isPodFinished(other) && mounts(other, saved);
-    const isOnEachBoard = ["DaemonSet", "BoardJob"].includes(controllerOf(pod)?.kind ?? "");
-    return !isOnEachBoard && !Array.from(pods.values()).some(staysThere);
+    return !runsOnEachBoard(pod) && !Array.from(pods.values()).some(staysThere);
   }
 
   function toSavedPath({ path, board, schedule }: PathInBackup, to: string): SavedPath {

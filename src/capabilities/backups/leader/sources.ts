@@ -5,6 +5,7 @@ import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { claimsOfPod } from "../../../api/pod-claims.ts";
 import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
+import { listWrittenData } from "../../../api/rules/one-writer.ts";
 import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
@@ -12,9 +13,10 @@ import { objectKey } from "../../../client/object-cache.ts";
 import { type ClaimName, splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
 import { type BoardPath, findManualVolumePaths, writableHostPaths } from "../../volumes/contract/host-paths.ts";
 import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
-import { isSelectedForBackup } from "../contract/claim-backup.ts";
-import { findBackupRoot, pathKey } from "../contract/path-key.ts";
+import { isPathSelected, isSelectedForBackup } from "../contract/claim-backup.ts";
+import { findListedRoot, pathKey } from "../contract/path-key.ts";
 import { readRestoreRequest } from "../contract/restoring.ts";
+import { runsOnEachBoard } from "../contract/saved-paths.ts";
 
 export interface ClaimSource {
   readonly type: "claim";
@@ -27,8 +29,10 @@ export interface ClaimSource {
 export interface PathSource extends BoardPath {
   readonly type: "path";
   readonly key: string;
-  /** The entry of `spec.hostPaths` that contains the path. */
+  /** The entry of `spec.hostPaths` that contains the path, or else `/`. */
   readonly root: string;
+  /** Whether each board has such a folder, which is then saved like a board's own claims. */
+  readonly isOwn?: boolean;
   /** The claim of the volume that was created by hand at this path. */
   readonly claim?: ClaimName;
   /** Whether only BoardJobs write to the path, so that it is missing until their first run. */
@@ -77,10 +81,14 @@ export function planSaveGroups(spec: BackupScheduleSpec, objects: FleetObjects):
 
 /** A board's own claims, with its paths, wait for no other board, even if their pods also use a claim that all share. */
 function splitOffOwnBoards(group: readonly Source[]): Source[][] {
-  const own = new Set(group.flatMap((source) => (source.type === "claim" ? (ownBoardOf(source.claim) ?? []) : [])));
+  const own = new Set(group.flatMap((source) => ownBoardOfSource(source) ?? []));
   const boardOf = (source: Source) =>
     source.type === "claim" ? ownBoardOf(source.claim) : own.has(source.board) ? source.board : undefined;
   return Array.from(Map.groupBy(group, boardOf).values());
+}
+
+export function ownBoardOfSource(source: Source): string | undefined {
+  return source.type === "claim" ? ownBoardOf(source.claim) : source.isOwn ? source.board : undefined;
 }
 
 /** Claims without a board cannot be saved, and must not hold the others back. */
@@ -94,24 +102,54 @@ function selectClaimsAndPaths(
 ): [ClaimSource[], PathSource[]] {
   const ofApi = pods.filter(({ metadata }) => metadata.uid !== undefined);
   const keysOfApi = new Set(ofApi.flatMap(writableHostPaths).map(pathKey));
-  const chosen = (place: BoardPath): PathSource[] => {
-    const root = findBackupRoot(spec, place);
-    return root === undefined ? [] : [{ type: "path", key: pathKey(place), ...place, root }];
+  const toSource = (place: BoardPath): PathSource => {
+    const root = findListedRoot(spec.hostPaths, place) ?? "/";
+    return { type: "path", key: pathKey(place), ...place, root };
   };
-  const paths = new Map(
-    pods
-      .flatMap(writableHostPaths)
-      .flatMap(chosen)
-      .map((source) => [source.key, keysOfApi.has(source.key) ? source : { ...source, isOnlyOfRuns: true }]),
-  );
+  const paths = new Map<string, PathSource>();
+  for (const pod of pods)
+    for (const place of writableHostPaths(pod).filter((each) => isPathSelected(spec, each, namespaceOf(pod)))) {
+      const source = toSource(place);
+      // Otherwise every board would get the main password, and one that is away would fail the run.
+      const isOwn = runsOnEachBoard(pod) && findListedRoot(spec.hostPaths, place) === undefined;
+      const isOnlyOfRuns = !keysOfApi.has(source.key);
+      if (paths.get(source.key)?.isOwn !== true) paths.set(source.key, { ...source, isOwn, isOnlyOfRuns });
+    }
+  const written = new Set(pods.flatMap(listWrittenClaimKeys));
   const own: ClaimSource[] = [];
   for (const claim of claims) {
     const volume = volumeOfClaim(claim, volumeNamed);
-    const handMade = volume === undefined ? [] : findManualVolumePaths(volume, pods).flatMap(chosen);
-    for (const source of handMade) paths.set(source.key, { ...source, claim: namespacedClaimName({ claim }) });
-    if (handMade.length === 0 && isSelectedForBackup(spec, claim)) own.push(...toClaimSources(claim, volumeNamed));
+    const handMade = volume === undefined ? [] : findManualVolumePaths(volume, pods);
+    const isSelected = isSelectedForBackup(spec, claim);
+    for (const place of handMade)
+      if (isPathSelected(spec, place, namespaceOf(claim)) && (isSelected || findListedRoot(spec.hostPaths, place)))
+        paths.set(pathKey(place), { ...toSource(place), claim: namespacedClaimName({ claim }) });
+    // No board can save a volume elsewhere. That matters only if the fleet writes to it.
+    const isOnlyRead =
+      volume !== undefined && volume.metadata.labels?.[boardLabel] === undefined && !written.has(objectKey(claim));
+    if (handMade.length === 0 && isSelected && !isOnlyRead) own.push(...toClaimSources(claim, volumeNamed));
   }
   return [own, Array.from(paths.values())];
+}
+
+/** Lists the NFS exports to which pods write without a claim. No board can save them, so a person must exclude them. */
+export function listUnsavedExports(spec: BackupScheduleSpec, pods: readonly Pod[]): string[] {
+  const places = pods.flatMap((pod) =>
+    listWrittenData(pod)
+      .flatMap(({ nfs }) => (nfs === undefined ? [] : { board: nfs.server, path: nfs.path }))
+      .filter((place) => isPathSelected(spec, place, namespaceOf(pod))),
+  );
+  return [...new Set(places.map(pathKey))];
+}
+
+function listWrittenClaimKeys(pod: Pod): string[] {
+  return listWrittenData(pod).flatMap(({ persistentVolumeClaim: claim }) =>
+    claim === undefined ? [] : `${namespaceOf(pod)}/${claim.claimName}`,
+  );
+}
+
+function namespaceOf({ metadata }: Pod | PersistentVolumeClaim): string {
+  return metadata.namespace ?? "";
 }
 
 /** Returns the claim as a backup source, or nothing if it has never had data. */

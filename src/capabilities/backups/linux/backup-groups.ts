@@ -30,9 +30,12 @@ export async function saveGroup(
 ): Promise<JobResult<"saveGroup">> {
   const members: MemberOutcome[] = job.members.map(() => ({ type: "leftOut" }));
   const ready = [];
+  using kept = new DisposableStack();
   for (const [index, member] of job.members.entries()) {
     try {
-      ready.push({ ...member, ...(await findMemberDirectory(member, volumes)), index });
+      const found = await findMemberDirectory(member, volumes);
+      kept.use(volumes.directories.keepInPlace(found.directory));
+      ready.push({ ...member, ...found, index });
     } catch (thrown) {
       members[index] = toFailedOutcome(thrown);
     }

@@ -1,8 +1,10 @@
 /** The positions of a board's volume through backups and restores, with the real restic. */
+
 import { mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { ageTrash } from "../../../../test/support/capabilities/volumes/board/age-trash.ts";
 import { VolumeBench, volumeName } from "../../../../test/support/capabilities/volumes/board/volume-bench.ts";
 import type { Position } from "../../../api/kinds/data-position.ts";
 import { removeTree } from "../../../platform/host/volumes/remove-tree.ts";
@@ -115,6 +117,7 @@ it.each([
   await writeFile(join(bench.disk, "former"), "");
   const origin = { namespace, claim: "former" };
   await trash.put(join(bench.disk, "former"), { name: "former", origin, bytes: 600, reason: "deleted", keepMs: 1e9 });
+  ageTrash(trash);
   using space = vi.spyOn(bench.calls, "space");
   space.mockImplementation(async () => ({
     device: 1,

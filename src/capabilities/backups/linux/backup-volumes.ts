@@ -27,6 +27,7 @@ export async function saveClaim(
   volumes: VolumeAccess,
 ): Promise<JobResult<"saveClaim">> {
   const directory = await requireVolumeDirectory(job, volumes);
+  using _kept = volumes.directories.keepInPlace(directory);
   const position = await readPositionText(directory, volumes);
   const { hasChanges, ...saved } = await saveVolume(restic, directory, {
     ...job,

@@ -101,7 +101,7 @@ async function listBackups(restic: Restic, { repository, backup }: BackupRestore
   return parseBackups(list.snapshots);
 }
 
-/** Returns undefined if this board has restored the fleet already. */
+/** Returns undefined if this board has restored that very backup already. */
 function findBackup(backups: readonly Backup[], fleets: BoardFleets, id: string | undefined): Backup | undefined {
   const { present, replaced } = fleets;
   const authorityOf = ({ caSha256 = "" }: Pick<PresentFleet, "caSha256">) =>
@@ -112,10 +112,11 @@ function findBackup(backups: readonly Backup[], fleets: BoardFleets, id: string 
   const own = authorityOf(present);
   if (named !== undefined && named.authority !== own) return named;
   const hasBackups = backups.some(({ authority }) => authority === own);
-  // Only the log of a founded fleet has begun empty.
-  if (hasBackups && !present.identity.bootstrap) return undefined;
+  const { bootstrap, restoredBackup } = present.identity;
+  if (hasBackups && restoredBackup !== undefined && (named === undefined || named.id === restoredBackup))
+    return undefined;
   const hasOthers = backups.some(({ authority }) => ![own, ...standIns].includes(authority));
-  if (named === undefined && (!hasBackups || (hasOthers && !isEstablished(backups, own))))
+  if (named === undefined && (!hasBackups || (bootstrap && hasOthers && !isEstablished(backups, own))))
     return chooseFleetBackup(backups, [own, ...standIns]);
   throw new UsageError(
     `this board runs the fleet ${present.identity.fleet}, which has made these backups, so nothing was changed. To get data back, use \`bramble backup restore app/NAME\`. To take the whole fleet back, stop bramble and run \`${resetKeepingData}\` first${hasOthers ? ". To restore another fleet in its place, name a backup of that with --backup" : ""}`,

@@ -53,6 +53,7 @@ export async function restoreState(
   let isBeforeRekey = false;
   const restored = await restoreFleet({ ...options, path }, progress, {
     title: `the backup ${backup.id}`,
+    backup: backup.id,
     async amend(reader, node, keys) {
       isBeforeRekey = !isSecondFleet && wasRekeyedSince(backups, backup, await readLastRekeyId(reader));
       const objects = await readObjects(reader);

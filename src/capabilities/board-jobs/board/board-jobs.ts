@@ -7,8 +7,9 @@ import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import type { BoardJobSummary } from "../../../protocol/board-job-summary.ts";
 import { sliceKey } from "../../../protocol/board-link.ts";
 import type { RunHolds } from "../../volumes/contract/run-holds.ts";
-import { sliceOrderKind, sliceOrderSchema } from "../contract/slice-order.ts";
-import { type BoardTime, JobRunner, type RunnerContext } from "./job-runner.ts";
+import { type SliceOrder, sliceOrderKind, sliceOrderSchema } from "../contract/slice-order.ts";
+import { type BoardTime, JobRunner, nameJob, type RunnerContext } from "./job-runner.ts";
+import { succeedRecord } from "./record.ts";
 import { ReportBook } from "./report-book.ts";
 import { readSavedJobs, type SavedJob, toSavedObject } from "./saved-job.ts";
 import { summarizeJob } from "./summarize-job.ts";
@@ -101,8 +102,8 @@ export class BoardJobs {
   async #reconcile(): Promise<Outcome> {
     const listed = this.#context.host.board.desired.slice.value.view.list(sliceOrderSchema, sliceOrderKind);
     const orders = new Map(listed.map((order) => [order.metadata.uid, order]));
-    for (const uid of orders.keys())
-      if (!this.#runners.has(uid)) this.#runners.set(uid, new JobRunner(uid, undefined, this.#context));
+    for (const [uid, order] of orders)
+      if (!this.#runners.has(uid)) this.#runners.set(uid, new JobRunner(uid, this.#inherit(order), this.#context));
     let againMs = orders.size === 0 ? undefined : sleepMsMax;
     for (const [uid, runner] of this.#runners) {
       const dueMs = await runner.reconcile(orders.get(uid));
@@ -117,6 +118,14 @@ export class BoardJobs {
     if (cause === undefined) return { againMs };
     const faults = [{ ...failure, message: `${failure.message}: ${cause}` }];
     return { faults, againMs: Math.min(againMs ?? retryMs, retryMs) };
+  }
+
+  /** A job that was deleted and made again while the board was away must not make up a run that the former has made. */
+  #inherit({ metadata, spec }: SliceOrder): SavedJob | undefined {
+    const [former] = this.runners
+      .filter(({ record }) => spec.schedule !== undefined && record.job === nameJob(metadata))
+      .sort((one, other) => other.lastSeenMs - one.lastSeenMs);
+    return former && { record: succeedRecord(former.record) };
   }
 
   async #forgetFormerJobs(orders: ReadonlyMap<string, unknown>): Promise<void> {

@@ -17,7 +17,7 @@ import type { JobReport } from "../contract/run.ts";
 import { modelPodName, type SliceOrder } from "../contract/slice-order.ts";
 import { findDataObstacle } from "./find-data-obstacle.ts";
 import { JobImages, type Lack } from "./job-images.ts";
-import { localTimes } from "./local-times.ts";
+import { localTimes, namesHours } from "./local-times.ts";
 import { needsSaving, type Plan, planJob } from "./plan.ts";
 import { readLogEnd } from "./read-log-end.ts";
 import { emptyRecord, endRun, findRunning, type JobRecord, type RunEnd, setAside, toMessage } from "./record.ts";
@@ -38,6 +38,10 @@ export interface RunnerContext {
   readonly process: string;
   readonly processStartMs: number;
   readonly wake: () => void;
+}
+
+export function nameJob({ namespace, name }: SliceOrder["metadata"]): string {
+  return `${namespace}/${name}`;
 }
 
 export class JobRunner {
@@ -89,6 +93,10 @@ export class JobRunner {
   /** Why the last call of `reconcile` has failed, as with a full disk. */
   get fault(): string | undefined {
     return this.#fault;
+  }
+
+  get record(): JobRecord {
+    return this.#record;
   }
 
   get lastSeenMs(): number {
@@ -197,13 +205,18 @@ export class JobRunner {
     const timeZone = schedule && (order.timeZone ?? time.zoneName());
     const lack = isDone ? undefined : this.#findLack(order.version);
     const isDateSure = time.isSure();
-    const plan = planJob(this.#record, {
-      order,
-      next: schedule && localTimes(schedule, time.zones(timeZone ?? "UTC")),
-      clocks: { dateMs: epochMs(clock.now()), monotonicMs: clock.monotonicMs() - processStartMs, process },
-      isDateSure,
-      lack: this.#fault ?? lack?.message,
-    });
+    const hasHours = schedule !== undefined && timeZone !== undefined && namesHours(schedule);
+    const plan = planJob(
+      { ...this.#record, job: nameJob(metadata) },
+      {
+        order,
+        zone: hasHours ? { name: timeZone, find: time.zones } : undefined,
+        next: schedule && localTimes(schedule, time.zones(timeZone ?? "UTC")),
+        clocks: { dateMs: epochMs(clock.now()), monotonicMs: clock.monotonicMs() - processStartMs, process },
+        isDateSure,
+        lack: this.#fault ?? lack?.message,
+      },
+    );
     const obstacle = isDone ? undefined : (plan.obstacle ?? (lack?.isPassing ? undefined : lack?.message));
     this.#report = {
       revision: order.revision,

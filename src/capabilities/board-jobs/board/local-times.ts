@@ -14,13 +14,18 @@ const dayMs = 24 * 60 * minuteMs;
 const never = Number.POSITIVE_INFINITY;
 const utc: TimeZone = () => 0;
 
+/** Whether the schedule names hours of the day, so that its times depend on the zone's hour. */
+export function namesHours(schedule: CronSchedule): boolean {
+  return !("everySeconds" in schedule) && schedule.hours.size < 24;
+}
+
 export function localTimes(schedule: CronSchedule, zone: TimeZone): NextTime {
   if ("everySeconds" in schedule) {
     // Counted from 1970, so that the times depend on no earlier run.
     const everyMs = schedule.everySeconds * 1_000;
     return (afterMs) => (Math.floor(afterMs / everyMs) + 1) * everyMs;
   }
-  if (schedule.hours.size === 24) return (afterMs) => nextRunTime(schedule, zone, afterMs) ?? never;
+  if (!namesHours(schedule)) return (afterMs) => nextRunTime(schedule, zone, afterMs) ?? never;
   return (afterMs) => {
     let shownMs = nextRunTime(schedule, utc, afterMs + zone(afterMs));
     while (shownMs !== undefined) {

@@ -1,8 +1,10 @@
 import { describe, expect, it } from "vitest";
+import { type CronSchedule, parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
+import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import type { SliceOrder } from "../contract/slice-order.ts";
 import { localTimes } from "./local-times.ts";
 import { type Plan, planJob } from "./plan.ts";
-import { emptyRecord, endRun, findRunning, setAside } from "./record.ts";
+import { emptyRecord, endRun, findRunning, setAside, succeedRecord } from "./record.ts";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
@@ -16,6 +18,8 @@ class Board {
   isDateSure = true;
   lack: string | undefined;
   endsRuns = true;
+  /** Set for a job that is due at 06:00 in this zone. */
+  zone: string | undefined;
   last: Plan | undefined;
   /** The scheduled times of the runs, as `day hour:minute`. */
   readonly starts: string[] = [];
@@ -53,7 +57,12 @@ class Board {
     const { order, dateMs, isDateSure, lack } = this;
     const next = this.#everyMs === undefined ? undefined : localTimes({ everySeconds: this.#everyMs / 1_000 }, () => 0);
     const clocks = { dateMs, monotonicMs: this.#monotonicMs, process: `${this.#boots}` };
-    this.last = planJob(this.record, { order, next, clocks, isDateSure, lack });
+    const zone = this.zone && { name: this.zone, find: runtimeTimeZone };
+    const daily = zone && {
+      zone,
+      next: localTimes(parseCronSchedule("0 6 * * *") as CronSchedule, zone.find(zone.name)),
+    };
+    this.last = planJob(this.record, { order, next, clocks, isDateSure, lack, ...daily });
     const { record, begun, againMs } = this.last;
     this.record = begun && this.endsRuns ? endRun(begun, { outcome: "Succeeded" }) : (begun ?? record);
     if (begun)
@@ -63,6 +72,26 @@ class Board {
 }
 
 describe("a scheduled job", () => {
+  it.each([
+    ["after the time has passed there", 15],
+    ["before the time has come there", 7],
+  ])("runs once a day if its board gets a new zone %s", (_, hour) => {
+    const board = Object.assign(new Board(dayMs), { zone: "UTC" });
+    board.pass(hour * hourMs);
+    board.zone = "America/New_York";
+    board.pass(dayMs + (16 - hour) * hourMs);
+    expect([board.starts, board.misses]).toEqual([["01 06:00", "02 10:00"], []]);
+  });
+
+  it("that was made again makes up no run of its predecessor", () => {
+    const board = new Board(hourMs);
+    board.pass(1.5 * hourMs);
+    board.record = succeedRecord(board.record);
+    board.order = { ...board.order, since: "2027-06-01T00:50:00Z" };
+    board.pass(hourMs);
+    expect([board.starts, board.misses]).toEqual([["01 01:00", "01 02:00"], []]);
+  });
+
   it("makes up a single run after a time without power, and counts the others", () => {
     const board = new Board(hourMs);
     board.pass(hourMs);

@@ -2,7 +2,9 @@
  * Decides whether a board starts a run of a BoardJob now, and notes the runs that it has missed. Pure.
  * docs/design/board-jobs.md has the rules for clocks.
  */
+
 import { parseTime } from "../../../api/meta/time.ts";
+import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
 import type { SliceOrder } from "../contract/slice-order.ts";
 import { findLatestTime, type NextTime } from "./local-times.ts";
 import { addMisses, addRun, findRunning, type JobRecord, type Reading, type Span } from "./record.ts";
@@ -12,6 +14,7 @@ const hourMs = 3_600_000;
 const stepBackMsMax = 3 * hourMs;
 /** Smaller differences between the date and monotonic time are drift. */
 const jumpMsMin = 5_000;
+const zonesApartMsMax = 26 * hourMs;
 const countedMissesMax = 1_000;
 const spansMax = 32;
 
@@ -19,6 +22,8 @@ export interface Situation {
   readonly order: SliceOrder["spec"];
   /** Undefined for a job without a schedule. */
   readonly next: NextTime | undefined;
+  /** The zone of a schedule that names times of the day. */
+  readonly zone?: { readonly name: string; readonly find: TimeZones } | undefined;
   /** `monotonicMs` counts from the start of the process. */
   readonly clocks: Reading;
   readonly isDateSure: boolean;
@@ -47,8 +52,23 @@ export function planJob(stored: JobRecord, situation: Situation): Plan {
   const now = estimateNow(stored, situation);
   if (stored.isLost) return planJob(noteLoss(stored, situation, now), situation);
   if (next === undefined) return planOnce({ ...stored, seen: now }, situation, now);
-  const record = followClock(stored, situation, next, now);
-  return order.suspend ? { record } : planScheduled(record, situation, next, now, explainMiss(stored, situation, now));
+  const zone = followZone(stored, situation, now);
+  const due: NextTime = (afterMs) => next(Math.max(afterMs, zone?.changedMs ?? afterMs));
+  const record = { ...followClock(stored, situation, due, now), zone };
+  return order.suspend ? { record } : planScheduled(record, situation, due, now, explainMiss(stored, situation, now));
+}
+
+/** A new zone owes nothing for the past, and does not repeat the time of the day at which the last run was made. */
+function followZone({ zone: before, lastStart }: JobRecord, { zone }: Situation, now: Reading): JobRecord["zone"] {
+  if (zone === undefined) return undefined;
+  const { name, find } = zone;
+  if (before === undefined || before.name === name) {
+    // A later date was noted by a wrong clock.
+    const isRight = (before?.changedMs ?? 0) <= now.dateMs + zonesApartMsMax;
+    return before !== undefined && isRight ? before : { name };
+  }
+  const lastMs = lastStart?.scheduledMs ?? 0;
+  return { name, changedMs: Math.max(now.dateMs, lastMs + find(before.name)(lastMs) - find(name)(lastMs)) };
 }
 
 /** A date that is not sure goes on from the last one, as if the board had not been off. */
@@ -219,6 +239,7 @@ function describeRun({ order, isDateSure }: Situation, scheduledMs: number) {
 /** Whether a record must be written. Its last reading counts only while the date is not sure, and then once an hour. */
 export function needsSaving(saved: JobRecord | undefined, record: JobRecord, isDateSure: boolean): boolean {
   if (saved === undefined || saved.isLost !== record.isLost || saved.runs !== record.runs) return true;
+  if (saved.job !== record.job || saved.zone !== record.zone) return true;
   if (saved.handledMs !== record.handledMs || saved.trustedUntilMs !== record.trustedUntilMs) return true;
   const passedMs = (record.seen?.dateMs ?? 0) - (saved.seen?.dateMs ?? 0);
   return !isDateSure && record.handledMs !== undefined && passedMs >= hourMs;

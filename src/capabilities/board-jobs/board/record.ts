@@ -12,6 +12,10 @@ const spanSchema = z.object({ fromMs: z.number(), toMs: z.number() });
 export type Span = z.infer<typeof spanSchema>;
 
 export const recordSchema = jobReportSchema.pick({ runs: true, totals: true }).extend({
+  /** `NAMESPACE/NAME`, by which a job that was made again finds the runs of its predecessor. */
+  job: z.string().optional(),
+  /** The zone of the last plan. After a change of the zone, nothing is due up to `changedMs`. */
+  zone: z.object({ name: z.string(), changedMs: z.number().optional() }).optional(),
   /** The clocks at the last plan. */
   seen: readingSchema.optional(),
   /** Every scheduled time up to this date has been started or noted as missed. Absent while the board lacks the job. */
@@ -66,6 +70,11 @@ export function addMisses(record: JobRecord, misses: Misses): JobRecord {
 /** The record of a job that has left the slice. It keeps what was started, because the job may return. */
 export function setAside({ handledMs: _, ...record }: JobRecord): JobRecord {
   return { ...record, runs: record.runs.map(({ log: __, ...run }) => run) };
+}
+
+/** The first record of a scheduled job that replaces one of the same name. It repeats no time that the former has started. */
+export function succeedRecord({ started, zone, lastStart }: JobRecord): JobRecord {
+  return { ...emptyRecord, started, zone, lastStart };
 }
 
 export function toMessage(text: string): string {

@@ -6,7 +6,7 @@ import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
 import type { ResourceQuota } from "../../../api/kinds/resource-quota.ts";
 import { withCondition } from "../../../api/meta/condition.ts";
 import { formatTime, parseTime } from "../../../api/meta/time.ts";
-import { isTimeZone, type TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
+import { knownZoneOrUtc, type TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
 import { chargeQuota } from "../../../api/rules/quota/charge.ts";
 import { formatBoardNames } from "../../../lib/board-names.ts";
 import { rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
@@ -78,7 +78,7 @@ function planWithinQuotas(view: JobView): StatusPlan {
   const { job, admitted, nowMs } = view;
   if (typeof admitted === "string") return planRefusal(view, admitted);
   const order = planOrder(job, admitted, nowMs);
-  const selected = selectBoards(job, view.nodes);
+  const selected = selectBoards(job, view.nodes, admitted);
   const whole = planWith(view, order, selected, new Map());
   const refusal = findQuotaRefusal(view, whole.status);
   if (refusal === undefined) return whole;
@@ -173,7 +173,7 @@ function stageBoards(
     if (state === "Unable" || state === "Refused") return [];
     const { name, annotations } = node.metadata;
     const zone = timeZone ?? annotations?.[timeZoneAnnotation] ?? "UTC";
-    const isOpen = windows === undefined || isWithinHours(windows, zones(isTimeZone(zone) ? zone : "UTC"), nowMs);
+    const isOpen = windows === undefined || isWithinHours(windows, zones(knownZoneOrUtc(zone)), nowMs);
     const isInHours = isOpen && !order.suspend;
     return {
       name,

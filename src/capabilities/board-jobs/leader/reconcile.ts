@@ -1,14 +1,30 @@
 /** Passes each BoardJob's pod through admission, and writes its status. */
+
 import { ApiError } from "../../../api/api-error.ts";
 import { lacksFeature } from "../../../api/declared-features.ts";
+import {
+  mutatingAdmissionPolicyBindingResource,
+  mutatingAdmissionPolicyResource,
+} from "../../../api/kinds/admissionregistration/mutating-admission-policy.ts";
+import {
+  validatingAdmissionPolicyBindingResource,
+  validatingAdmissionPolicyResource,
+} from "../../../api/kinds/admissionregistration/validating-admission-policy.ts";
+import {
+  mutatingWebhookConfigurationResource,
+  validatingWebhookConfigurationResource,
+} from "../../../api/kinds/admissionregistration/webhook-configuration.ts";
 import { limitRangeResource } from "../../../api/kinds/limit-range.ts";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
+import { runtimeClassResource } from "../../../api/kinds/node/runtime-class.ts";
 import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
 import { resourceQuotaResource } from "../../../api/kinds/resource-quota.ts";
+import { priorityClassResource } from "../../../api/kinds/scheduling/priority-class.ts";
 import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import type { AnyResource } from "../../../api/resource.ts";
 import { affectsPlacement } from "../../../api/rules/daemon-set/placement.ts";
 import { templateHash } from "../../../api/rules/daemon-set/template-hash.ts";
 import { replacedPodParameter } from "../../../api/rules/successor-wait.ts";
@@ -35,6 +51,18 @@ const gatherMsMin = 500;
 const gatherMsPerBoard = 30;
 /** A policy or a webhook may have changed by then. */
 const refusalRetryMs = 30_000;
+
+/** The kinds that decide on pods of all namespaces. */
+const admissionResources: readonly AnyResource[] = [
+  validatingAdmissionPolicyResource,
+  validatingAdmissionPolicyBindingResource,
+  mutatingAdmissionPolicyResource,
+  mutatingAdmissionPolicyBindingResource,
+  validatingWebhookConfigurationResource,
+  mutatingWebhookConfigurationResource,
+  runtimeClassResource,
+  priorityClassResource,
+];
 
 /** What the leader remembers of a job. A new leader finds it out again. */
 interface Memory {
@@ -113,12 +141,13 @@ export function boardJobsLeader(context: LeaderContext, reports: HeldReports, te
   const gatherMs = () => gatherMsMin + gatherMsPerBoard * nodes.cache.size;
   const allKeys = () => Array.from(jobs.cache.values(), objectKey);
   const keysNear = ({ object }: Change<ApiObject>) => jobsIn.get(object.metadata.namespace ?? "").map(objectKey);
-  /** The change may alter what admission makes of the pods in that namespace. */
-  const admitAgain = ({ object: { metadata } }: Change<ApiObject>) => {
-    const keys = jobsIn.get(metadata.namespace ?? metadata.name).map(objectKey);
-    for (const key of keys) memories.delete(key);
+  const forgetAdmission = (keys: readonly string[]) => {
+    for (const memory of keys.flatMap((key) => memories.get(key) ?? [])) memory.admitted = undefined;
     return keys;
   };
+  /** The change may alter what admission makes of the pods in that namespace. */
+  const admitAgain = ({ object: { metadata } }: Change<ApiObject>) =>
+    forgetAdmission(jobsIn.get(metadata.namespace ?? metadata.name).map(objectKey));
   const controller = defineController(context, {
     name: "board-job",
     for: boardJobResource,
@@ -129,6 +158,7 @@ export function boardJobsLeader(context: LeaderContext, reports: HeldReports, te
       watch(informers.for(namespaceResource), admitAgain),
       watch(informers.for(serviceAccountResource), admitAgain),
       watch(informers.for(limitRangeResource), admitAgain),
+      ...admissionResources.map((kind) => watch(informers.for(kind), () => forgetAdmission(allKeys()), gatherMsMin)),
       (wake) => {
         const forget = reports.onChange((uid) => {
           for (const job of jobsByUid.get(uid)) wake(objectKey(job), gatherMs());

@@ -113,7 +113,7 @@ describe("a board", () => {
     await board.run(30);
     board.give(harmless);
     await board.run(30);
-    expect([board.answer?.state, board.trials]).toEqual(["Applied", 3]);
+    expect([board.answer?.state, board.trials]).toEqual(["Applied", 2]);
   });
 
   it("reads other settings back after the restart of a trial", async () => {

@@ -56,6 +56,8 @@ export class SettingsKeeper {
 
   async #followOrders(): Promise<Outcome> {
     const { orders, isLinked } = this.#ports;
+    const failures: unknown[] = [];
+    if (isLinked()) await this.#withdrawKeys().catch((thrown: unknown) => failures.push(thrown));
     const judged: { readonly order: SettingsOrder; readonly verdict: Verdict }[] = [];
     for (const order of orders()) judged.push({ order, verdict: await this.#assess(order) });
     for (const uid of this.#held.keys()) if (!judged.some(({ order }) => order.uid === uid)) this.#held.delete(uid);
@@ -63,7 +65,17 @@ export class SettingsKeeper {
     const due = judged.find(({ order, verdict }) => order.hasTurn && verdict.state === "Ready");
     if (due !== undefined && isLinked()) return { againMs: await this.#takeTurn(due.order) };
     if (await recoverIfCutOff(this.#ports)) return { againMs: searchMs };
+    if (failures.length > 0) throw failures[0];
     return { againMs: judged.some(({ verdict }) => verdict.state === "Busy") ? soonMs : laterMs };
+  }
+
+  /** Waits for no turn: a stage or an obstacle must not leave a key in place that was taken away. */
+  async #withdrawKeys(): Promise<void> {
+    const orders = this.#ports.orders();
+    if (!(await this.#ports.setters.sshKeys.withdraw?.(orders.map(({ settings }) => settings.sshKeys ?? [])))) return;
+    // An order that returns must set its keys again.
+    const stays = ({ uid, result }: TrialOutcome) => result !== "kept" || orders.some((order) => order.uid === uid);
+    await this.#book.save({ outcomes: this.#book.record.outcomes.filter(stays) });
   }
 
   async #assess(order: SettingsOrder): Promise<Verdict> {

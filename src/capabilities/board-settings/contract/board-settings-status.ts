@@ -99,7 +99,7 @@ export const boardSettingsStatusSchema = define(
     attendedVoter: text,
   },
   {
-    version: "Changes with the settings and their Secrets. No password goes into it.",
+    version: "Changes with the settings and their passwords, which cannot be found from it.",
     message: "The cause of the phase, and its remedy.",
     conditions: "`Applied`: all boards are. `Delivered`: all are Applied or Prepared. `Halted`: a person must act.",
     boards: "All selected boards, by their last known states.",

@@ -123,10 +123,7 @@ export function hasControlCharacter(value: string): boolean {
 const oneLine: TextRule = (value) =>
   hasControlCharacter(value) ? "must not contain a line break or another control character" : undefined;
 
-const timeZone: TextRule = (value) =>
-  /^[A-Z][\w+-]*(\/[A-Z][\w+-]*)*$/.test(value) && isTimeZone(value)
-    ? undefined
-    : "must be a zone such as Europe/Berlin";
+const timeZone: TextRule = (value) => (isTimeZone(value) ? undefined : "must be a zone such as Europe/Berlin");
 
 const timeServer: TextRule = (value) =>
   /^[\da-z:][\da-z.:-]{0,252}$/i.test(value) ? undefined : "must be a host name or an IP address";

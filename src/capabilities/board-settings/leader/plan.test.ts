@@ -21,7 +21,7 @@ function makeSecret(password: string | Buffer, resourceVersion = "7") {
   return secretResource.schema.parse({
     apiVersion: "v1",
     kind: "Secret",
-    metadata: { name: "barn", resourceVersion },
+    metadata: { name: "barn", uid: "secret", resourceVersion },
     data,
   });
 }
@@ -195,7 +195,12 @@ describe("a password", () => {
     const holders = slices.map((objects) => objects.filter((each) => JSON.stringify(each).includes("hay and")));
     expect(holders.map((objects) => objects.map(({ kind }) => kind))).toEqual([["Secret"], []]);
     expect(JSON.stringify(status)).not.toContain("hay and");
-    expect(resolveSettings(wifi, () => makeSecret("another one")).version).toBe(status.version);
+  });
+
+  it("keeps its version when its Secret is only touched", () => {
+    const versionOf = (secret: ReturnType<typeof makeSecret>) => resolveSettings(wifi, () => secret).version;
+    expect(versionOf(makeSecret("hay and straw", "8"))).toBe(versionOf(makeSecret("hay and straw")));
+    expect(versionOf(makeSecret("another one"))).not.toBe(versionOf(makeSecret("hay and straw")));
   });
 
   it("takes the stages again when its Secret changes, and no turn of the old version counts", () => {
@@ -222,7 +227,7 @@ describe("a password", () => {
       secret: password === undefined ? undefined : makeSecret(password),
     });
     expect(fleet.plan()).toMatchObject({ phase: "Blocked", message: expect.stringContaining(message) });
-    expect(buildOrder(fleet.first(), "a", () => fleet.secret)).toEqual([]);
+    expect(buildOrder(fleet.first(), "a", () => fleet.secret)).toMatchObject([{ spec: { hasTurn: false } }]);
   });
 
   it("is among the holdings of a stolen board, also after its object is gone", async () => {

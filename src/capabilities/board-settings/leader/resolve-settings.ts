@@ -22,7 +22,7 @@ export type ResolvedSettings =
 
 type ReadPassword = { readonly password: string | null } | { readonly obstacle: string };
 
-/** The version has the Secrets' revisions: a hash of their values would let its readers guess a password. */
+/** The version hashes the passwords with their Secrets' uids, which its readers lack. So they cannot test a guess. */
 export function resolveSettings(spec: BoardSettingsSpec, findSecret: FindSecret): ResolvedSettings {
   const passwords: (string | null)[] = [];
   for (const { secretName, secretKey = defaultPasswordKey } of spec.wifi ?? []) {
@@ -30,8 +30,9 @@ export function resolveSettings(spec: BoardSettingsSpec, findSecret: FindSecret)
     if ("obstacle" in read) return read;
     passwords.push(read.password);
   }
-  const revisions = listSecretNames(spec).map((name) => findSecret(name)?.metadata.resourceVersion);
-  return { version: contentVersion([pickSettings(spec), revisions]), passwords };
+  const salts = listSecretNames(spec).flatMap((name) => findSecret(name)?.metadata.uid ?? []);
+  const secrets = salts.length === 0 ? [] : [salts, passwords];
+  return { version: contentVersion([pickSettings(spec), secrets]), passwords };
 }
 
 function readPassword(name: string, key: string, findSecret: FindSecret): ReadPassword {

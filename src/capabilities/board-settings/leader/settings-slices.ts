@@ -35,8 +35,8 @@ export function buildOrder(object: BoardSettings, board: string, findSecret: Fin
   const { apiVersion, kind, metadata, spec, status } = object;
   const { name, uid = "" } = metadata;
   const resolved = resolveSettings(spec, findSecret);
-  if (resolved.version === undefined) return [];
-  const { version, passwords } = resolved;
+  // Without its Secret the order gives no turn, but it stays, because a board removes the SSH keys of an order that has gone.
+  const { version, passwords } = resolved.version === undefined ? { version: "blocked", passwords: [] } : resolved;
   const isCurrent = status.version === version && status.observedGeneration === metadata.generation;
   const order: SettingsOrder = {
     uid,

@@ -34,6 +34,17 @@ describe("SSH keys", () => {
     expect(read(path)).toBe(`${owners}\n`);
   });
 
+  it("go when no order names their user any more", async () => {
+    const { root, read, write } = temporarySystem();
+    const setter = sshKeysSetter({ root, run });
+    write(path, "ssh-ed25519 T3duZXI=\n");
+    await set(setter, ofPi("ssh-ed25519 QQ== a", "ssh-ed25519 Qg== b"));
+    await setter.withdraw?.([[], ofPi("ssh-ed25519 Qg== b")]);
+    expect(read(path)).toBe("ssh-ed25519 T3duZXI=\nssh-ed25519 Qg== b (added by Bramble)\n");
+    await setter.withdraw?.([]);
+    expect(read(path)).toBe("ssh-ed25519 T3duZXI=\n");
+  });
+
   it("get a private folder", async () => {
     const { root } = temporarySystem();
     await set(sshKeysSetter({ root, run }), ofPi("ssh-ed25519 QQ=="));

@@ -10,6 +10,7 @@ import type { UserSshKeys } from "../contract/settings.ts";
 import { readText, type System } from "./system-files.ts";
 
 interface Account {
+  readonly user: string;
   readonly uid: number;
   readonly gid: number;
   readonly folder: string;
@@ -22,11 +23,17 @@ const fileBytesMax = 1_000_000;
 const changeSchema = z.array(z.object({ user: z.string(), keys: z.array(z.string()) }));
 
 export function sshKeysSetter({ root }: System): Setter<readonly UserSshKeys[], UserSshKeys[]> {
-  async function findAccount(user: string): Promise<Account | undefined> {
+  async function listAccounts(): Promise<Account[]> {
     const lines = ((await readText(join(root, "etc/passwd"))) ?? "").split("\n");
-    const [, , uid, gid, , home] = lines.find((line) => line.startsWith(`${user}:`))?.split(":") ?? [];
-    if (!home || !existsSync(join(root, home))) return undefined;
-    return { uid: Number(uid), gid: Number(gid), folder: join(root, home, ".ssh") };
+    return lines.flatMap((line) => {
+      const [user = "", , uid, gid, , home] = line.split(":");
+      if (!home || !existsSync(join(root, home))) return [];
+      return { user, uid: Number(uid), gid: Number(gid), folder: join(root, home, ".ssh") };
+    });
+  }
+
+  async function findAccount(user: string): Promise<Account | undefined> {
+    return (await listAccounts()).find((account) => account.user === user);
   }
 
   async function readKeysOf(user: string) {
@@ -60,6 +67,24 @@ export function sshKeysSetter({ root }: System): Setter<readonly UserSshKeys[], 
       for (const each of users) await setKeys(each);
     },
     findDifference: (users) => listDiffering(users).then(([first]) => first && `the SSH keys of ${first.user} differ`),
+    async withdraw(values) {
+      let hasChanged = false;
+      const failures: unknown[] = [];
+      for (const [folder, accounts] of Map.groupBy(await listAccounts(), (account) => account.folder)) {
+        const given = values.flat().filter(({ user }) => accounts.some((account) => account.user === user));
+        const [account] = accounts;
+        if (account === undefined || !existsSync(folder)) continue;
+        // Bramble has written no file that it cannot read.
+        const text = await readKeysFile(account).catch(() => "");
+        const wanted = given.flatMap(({ keys }) => keys.map(toBytes));
+        if (listOwnKeys(text).every((key) => wanted.includes(key))) continue;
+        // The successor of a key comes at once, or else a stage that has halted would lock the owner out.
+        await writeKeysFile(account, withKeys(text, wanted)).catch((thrown: unknown) => failures.push(thrown));
+        hasChanged = true;
+      }
+      if (failures.length > 0) throw failures[0];
+      return hasChanged;
+    },
     async undo(before) {
       for (const each of before) if ((await findAccount(each.user)) !== undefined) await setKeys(each);
     },

@@ -1,11 +1,10 @@
 /** Converts a bridge's order and its Secret into the settings of its forwarder. */
 import type { Secret } from "../../../api/kinds/secret.ts";
 import { quantityValue } from "../../../api/meta/quantity.ts";
-import { parseDurationMs } from "../../../lib/duration-text.ts";
 import { parseByteRate } from "../../images/contract/image-settings.ts";
 import { readSecretText } from "../../monitoring/contract/destination.ts";
 import type { BridgeOrder } from "../contract/bridge-order.ts";
-import { type BridgeRoute, boardVariable } from "../contract/mqtt-bridge-spec.ts";
+import { type BridgeRoute, boardVariable, readAgeMsMax } from "../contract/mqtt-bridge-spec.ts";
 import type { Destination, ForwarderSettings, Route } from "./forwarder.ts";
 
 export function buildForwarderSettings(
@@ -25,7 +24,7 @@ export function buildForwarderSettings(
     stateTopic: stateTopic?.replaceAll(boardVariable, board),
     keep: {
       bytes: quantityValue(keep.size),
-      ageMs: parseDurationMs(keep.age) ?? Number.POSITIVE_INFINITY,
+      ageMs: readAgeMsMax(keep),
       inMemory: keep.inMemory === true,
     },
     bytesPerSecond: parseByteRate(rate),

@@ -39,12 +39,12 @@ const keepSchema = define(
   "The limits of the backlog on each board. Beyond them, the oldest messages are dropped and counted.",
   {
     size: quantitySchema.default(`${lifetimes.bridgeBacklog.totalBytes / 2 ** 20}Mi`),
-    age: z.string().default(`${lifetimes.bridgeBacklog.ageMs / 86_400_000}d`),
+    age: z.string().optional(),
     inMemory: flag,
   },
   {
     size: "The most disk space that the backlog takes, at least `1Mi`.",
-    age: "The longest time that a message waits, such as `12h` or `7d`.",
+    age: "The longest time that a message waits, such as `12h` or `7d`. By default there is no limit.",
     inMemory: "Writes messages to disk only while the destination does not answer. A power cut can then lose some.",
   },
 );
@@ -113,10 +113,15 @@ function validateRoutes(routes: readonly BridgeRoute[] | undefined, path: string
   ]);
 }
 
+/** Infinite without a limit. */
+export function readAgeMsMax({ age = "" }: MqttBridgeSpec["keep"]): number {
+  return parseDurationMs(age) || Number.POSITIVE_INFINITY;
+}
+
 function validateKeep({ size, age }: MqttBridgeSpec["keep"]): Cause[] {
   const causes: Cause[] = [];
   if (quantityValue(size) < keptBytesMin) causes.push(invalid("spec.keep.size", size, "must be at least 1Mi"));
-  if (!parseDurationMs(age))
+  if (age !== undefined && !parseDurationMs(age))
     causes.push(invalid("spec.keep.age", age, "must be a time above zero, such as 30m, 12h or 7d"));
   return causes;
 }

@@ -6,9 +6,9 @@ import { listRouteWarnings, mqttBridgeSpecSchema, validateBridgeSpec } from "./m
 const parseSpec = (fields: object) =>
   mqttBridgeSpecSchema.parse({ url: "wss://broker.example/mqtt", send: [{ topic: "sensors/#" }], ...fields });
 
-it("accepts a URL and one topic, and keeps 100 MiB for a week", () => {
+it("accepts a URL and one topic, and keeps 100 MiB of any age", () => {
   expect(validateBridgeSpec(parseSpec({}))).toEqual([]);
-  expect(parseSpec({}).keep).toEqual({ size: "100Mi", age: "7d" });
+  expect(parseSpec({}).keep).toEqual({ size: "100Mi" });
 });
 
 it.each([

@@ -1,9 +1,9 @@
 /** Adds the bridges to the overview, and their problems to `attention`: one entry for each problem, whatever the number of boards. */
+
 import type { Node } from "../../../api/kinds/node.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { parseTime } from "../../../api/meta/time.ts";
-import { parseDurationMs } from "../../../lib/duration-text.ts";
 import type { BridgeOverview } from "../../../protocol/telemetry/bridge-telemetry.ts";
 import type { TroubleView } from "../../../telemetry/attention/plan.ts";
 import type { Findings, Trouble } from "../../../telemetry/attention/trouble.ts";
@@ -12,6 +12,7 @@ import { volumeReportOf } from "../../volumes/contract/volume-report.ts";
 import { isTrashedBacklog, parseBridgeId } from "../contract/bridge-order.ts";
 import { type BridgeProblem, countDrops, nearLimitShare, withLiveFigures } from "../contract/bridge-summary.ts";
 import { listBoardSummaries, type MqttBridge, mqttBridgeResource, readyCondition } from "../contract/mqtt-bridge.ts";
+import { readAgeMsMax } from "../contract/mqtt-bridge-spec.ts";
 import { findCertificateExpiry } from "./certificate-expiry.ts";
 
 const namesMax = 3;
@@ -142,12 +143,12 @@ export function findTrashedBacklogs(nodes: readonly Node[], found: Findings): vo
 
 /** A board that is cut off reports nothing, so the age of its backlog is estimated from the length of its absence. */
 function isOfflineTooLong({ spec }: MqttBridge, entry: BridgeOverview, view: TroubleView, found: Findings): boolean {
-  if (!entry.isOffline || (spec.send ?? []).length === 0) return false;
+  if (!entry.isOffline || spec.keep.age === undefined || (spec.send ?? []).length === 0) return false;
   const node = view.nodes.find(({ metadata }) => metadata.name === entry.node);
   const lostMs = parseTime(findCondition(node?.status.conditions, "Ready")?.lastTransitionTime ?? "") ?? view.nowMs;
   const { time, oldestAgeSeconds } = entry;
   const oldestMs = oldestAgeSeconds === undefined ? lostMs : (parseTime(time) ?? lostMs) - oldestAgeSeconds * 1_000;
-  const leftMs = oldestMs + nearLimitShare * (parseDurationMs(spec.keep.age) ?? 0) - view.nowMs;
+  const leftMs = oldestMs + nearLimitShare * readAgeMsMax(spec.keep) - view.nowMs;
   if (leftMs > 0) found.scheduleRecheck(leftMs);
   return leftMs <= 0;
 }

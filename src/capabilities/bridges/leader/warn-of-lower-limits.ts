@@ -1,11 +1,12 @@
 /** Warns whoever lowers a bridge's `keep` so far that boards will drop messages of their backlogs. */
+
 import { quantityValue } from "../../../api/meta/quantity.ts";
 import type { ValidatingStep } from "../../../apiserver/admission/admission.ts";
 import { epochMs } from "../../../lib/dates.ts";
-import { parseDurationMs } from "../../../lib/duration-text.ts";
 import { describeBacklog } from "../../../protocol/telemetry/data-losses.ts";
 import { measureAgeMs } from "../contract/bridge-summary.ts";
 import { type MqttBridge, mqttBridgeResource } from "../contract/mqtt-bridge.ts";
+import { readAgeMsMax } from "../contract/mqtt-bridge-spec.ts";
 
 const warningsMax = 10;
 
@@ -26,8 +27,5 @@ export const warnOfLowerLimits: ValidatingStep = ({ clock }, { resource, object,
 };
 
 function lowersLimits({ spec: { keep: before } }: MqttBridge, { spec: { keep: after } }: MqttBridge): boolean {
-  return (
-    quantityValue(after.size) < quantityValue(before.size) ||
-    (parseDurationMs(after.age) ?? 0) < (parseDurationMs(before.age) ?? 0)
-  );
+  return quantityValue(after.size) < quantityValue(before.size) || readAgeMsMax(after) < readAgeMsMax(before);
 }

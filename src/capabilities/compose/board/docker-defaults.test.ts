@@ -11,10 +11,10 @@ it("gives a Compose service only the variables for the API that it sets itself",
     board.voter.put(nodeObject);
     await board.startAgent();
     board.voter.connect();
-    const { metadata, spec } = convertToPod(
+    const { metadata, spec, secrets } = convertToPod(
       "services: {app: {image: plain, pids_limit: 9, environment: [KUBERNETES_PORT=1]}}",
     );
-    board.voter.put(podObject("service", spec, metadata));
+    board.voter.put(...secrets, podObject("service", spec, metadata));
     board.voter.put(podObject("other", spec));
     const findSpec = (pod: string) =>
       bench

@@ -34,8 +34,11 @@ beforeEach(async () => {
 afterEach(() => bench.board.remove());
 
 function putPod(annotations: Record<string, string> = {}): void {
-  const { metadata, spec } = convertToPod(`services: {a: {image: plain, ${service}}}`);
-  bench.board.voter.put(podObject("pod", spec, { annotations: { ...metadata.annotations, ...annotations } }));
+  const { metadata, spec, secrets } = convertToPod(`services: {a: {image: plain, ${service}}}`);
+  bench.board.voter.put(
+    ...secrets,
+    podObject("pod", spec, { annotations: { ...metadata.annotations, ...annotations } }),
+  );
 }
 
 /** Returns the engine's id of the container. */
@@ -81,7 +84,7 @@ it("starts the same container after each crash, with its count, last state, back
   await bench.advanceUntil("it backs off", () => readStatus()?.state.waiting?.reason === "CrashLoopBackOff");
   expect(await untilRuns(2)).toBe(id);
   expect(readStatus()?.lastState.terminated?.exitCode).toBe(4);
-  expect(commands).toEqual(["greet", "greet", "greet"]);
+  expect(commands.filter((command) => command.includes("POST_START"))).toHaveLength(3);
   expect(bench.engine.containers).toHaveLength(2);
   bench.board.voter.remove("Pod default/pod");
   await bench.advanceUntil("nothing is left", () => bench.engine.containers.length === 0);

@@ -132,8 +132,8 @@ it("prints the manifests that an apply makes, apart from the salt", async () => 
   expect(changed).toEqual([
     "- annotations",
     "- bramble.io/content-salt",
+    "+ bramble.io/restart-on-change",
     "- bramble.io/content",
-    "+ bramble.io/content",
   ]);
 });
 
@@ -222,15 +222,6 @@ it("sends a file with the mode that it has on this computer", async () => {
   changeFiles(home, { ...file("  web: {image: web, volumes: [./key:/key:ro]}\n"), key: "private" });
   chmodSync(`${home}/key`, 0o600);
   expect((await bramble("convert")).out).toContain(`mode: ${0o600}`);
-});
-
-it("warns that a folder of a board has no copy and no backup", async () => {
-  changeFiles(home, file("  web: {image: web, volumes: [./data:/data, ./site:/site:ro, /run/dbus:/run/dbus]}\n"));
-  const { err } = await bramble("apply", "shed");
-  // The file's path is relative if the checkout is in the temporary directory, too.
-  expect(err.replaceAll("Note: ../", `Note: ${tmpdir()}/`)).toContain(
-    `Note: ${home}/compose.yaml:3: the data in ${home}/data is on one board only, with no copy, and by default in no backup: list such paths in spec.hostPaths`,
-  );
 });
 
 it.each([
@@ -375,12 +366,12 @@ async function applyAsUser(apiGroups: readonly string[]) {
   return brambleCommand(`apply -n default -f ${home}`, { actions: { connect, boardOfFleet: async () => undefined } });
 }
 
-it("applies a project without isolation for an account that may not write NetworkPolicies", async () => {
+it("applies nothing for an account that may not write NetworkPolicies", async () => {
   changeFiles(home, file(web));
   expect(await applyAsUser(["", "apps"])).toMatchObject({
-    code: 0,
-    out: expect.stringContaining("deployment.apps/web created"),
-    err: expect.stringContaining("do not isolate"),
+    code: 1,
+    out: "",
+    err: expect.stringContaining("ask for the right to write NetworkPolicies"),
   });
 });
 

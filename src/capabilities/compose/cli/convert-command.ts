@@ -5,6 +5,7 @@ import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { addConnectionOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { withoutSecretHashes } from "../contract/salt-content.ts";
 import { addComposeOptions, type ComposeActions, type ComposeFlags } from "./compose-options.ts";
 import { readInput } from "./read-input.ts";
 
@@ -29,7 +30,9 @@ export function addConvertCommand(program: Command, actions: CliActions & Compos
       for (const project of projects) {
         const converted = (await readProject(project, flags, actions)).convert();
         printNotes(converted, io);
-        texts.push(...converted.objects.map(({ object }) => yamlText(object)));
+        texts.push(
+          ...withoutSecretHashes(converted.objects.map(({ object }) => object)).map((object) => yamlText(object)),
+        );
       }
       io.verbatim.out(texts.join("---\n"));
     },

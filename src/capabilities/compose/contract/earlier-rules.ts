@@ -6,12 +6,12 @@ import { type DataWorkload, parseWorkloads } from "./workload-data.ts";
 export const rulesAnnotation = "bramble.io/compose-rules";
 /** Raise this number in a release that converts the same file to other pods, or to other behaviour. 0.9.0 has 4. */
 export const currentRules = 5;
-/** The first version under which a value is secret by its origin. */
-export const secretByOriginRules = 3;
 /** The first version that obeys Swarm's templates, balena's labels and `create_host_path`. */
 export const fleetFilesRules = 4;
 /** The first version that gives a global service a claim on each board. */
 export const perBoardClaimsRules = 5;
+/** The first version that keeps all variables and commands in Secrets. */
+export const secretValuesRules = 5;
 
 /** A difference from earlier releases. */
 export interface RuleChange {

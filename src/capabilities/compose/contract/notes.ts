@@ -8,9 +8,7 @@ export interface Secrecy {
   readonly isSecret?: boolean | undefined;
   /** Whether a part comes from an encrypted file or a Secret. */
   readonly isEncrypted?: boolean | undefined;
-  /** The names of the secret variables in the text. Undefined for a text that is secret as a whole. */
-  readonly secretNames?: readonly string[] | undefined;
-  /** Those of the names that are encrypted. */
+  /** The names of the encrypted variables in the text. Undefined for a text that is encrypted as a whole. */
   readonly encryptedNames?: readonly string[] | undefined;
 }
 

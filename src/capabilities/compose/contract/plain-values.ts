@@ -4,7 +4,7 @@ import { z } from "zod";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
 import { toShellWord } from "../../../lib/quote-for-shell.ts";
-import { readRules, secretByOriginRules } from "./earlier-rules.ts";
+import { readRules, secretValuesRules } from "./earlier-rules.ts";
 import { isSaltedTemplate } from "./salt-content.ts";
 import { type DataWorkload, parseWorkloads } from "./workload-data.ts";
 
@@ -21,7 +21,7 @@ const secretVolumeSchema = z.object({ secret: z.object({ secretName: z.string() 
 /** Returns a notice if one project's `objects` include a workload that may still show its values. */
 export function describePlainValues(objects: readonly PlainObject[]): string | undefined {
   const earlier = parseWorkloads(objects).filter(
-    (workload) => readRules(workload.object) < secretByOriginRules && mayHaveValues(workload),
+    (workload) => readRules(workload.object) < secretValuesRules && mayHaveValues(workload),
   );
   const [first] = earlier;
   if (first === undefined) return undefined;
@@ -31,7 +31,7 @@ export function describePlainValues(objects: readonly PlainObject[]): string | u
       ? "The next apply moves them into Secrets, and restarts the services that have some"
       : `The next change of the project moves them into Secrets. For the command that does so now: bramble describe -n ${toShellWord(namespace)} manifestsource ${toShellWord(source)}`;
   const names = earlier.map(({ service }) => service).join(", ");
-  return `An earlier release applied ${names}, so the role view can read any values from .env and mounted files there. ${remedy}`;
+  return `An earlier release applied ${names}, so the role view can read the variables and commands there. ${remedy}`;
 }
 
 function mayHaveValues({ containers, volumes }: DataWorkload): boolean {
@@ -60,7 +60,7 @@ function isLeftBy({ object, volumes }: DataWorkload, other: PlainObject): boolea
   if (other.kind === "ConfigMap")
     return volumes.some((volume) => secretVolumeSchema.safeParse(volume).data?.secret.secretName === name);
   // A ReplicaSet inherits the rules of its Deployment. A ControllerRevision has none.
-  if (!ownerReferences.some(({ uid }) => uid === object.metadata.uid) || readRules(other) >= secretByOriginRules)
+  if (!ownerReferences.some(({ uid }) => uid === object.metadata.uid) || readRules(other) >= secretValuesRules)
     return false;
   return !isSaltedTemplate(readTemplate(other["data"] ?? other));
 }

@@ -2,9 +2,12 @@
  * Salts the hashes of a converted project. Everybody who may view a workload sees its hash, and could try passwords
  * against it. The salt is on the project's Secrets, so only their readers have it.
  */
+
 import { z } from "zod";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
 import { contentAnnotation } from "../../rollouts/contract/annotations.ts";
+import { restartAnnotation } from "../../rollouts/contract/values/variant.ts";
 import { appNameLabel, saltAnnotation } from "./annotations.ts";
 import { restartsWithAnnotation } from "./lifecycle.ts";
 import { readProjectLabel } from "./workload-data.ts";
@@ -23,6 +26,12 @@ export function isSaltedTemplate(template: unknown): boolean {
 
 export function isSaltedWorkload(object: PlainObject): boolean {
   return isSaltedTemplate(specSchema.safeParse(object["spec"]).data?.template);
+}
+
+/** The hash of a workload's Secrets and built image, if it has any. */
+export function readContentHash(workload: object): string | undefined {
+  const spec = "spec" in workload ? specSchema.safeParse(workload.spec).data : undefined;
+  return spec?.template.metadata.annotations[contentAnnotation];
 }
 
 export function needsSalt(objects: readonly PlainObject[]): boolean {
@@ -65,6 +74,29 @@ async function saltWorkload(object: PlainObject, salt: string): Promise<PlainObj
   const { name = "" } = object.metadata;
   const version = (await hashWithSalt(name, salt)).slice(0, 6);
   return { ...object, metadata: { ...object.metadata, name: name.replace(/[^-]+$/, version) }, spec };
+}
+
+/**
+ * Returns the objects without the hashes of their Secrets, for manifests that get no salt. A service restarts by its
+ * annotation instead. A Job keeps its name when only its values change.
+ */
+export function withoutSecretHashes(objects: readonly PlainObject[]): PlainObject[] {
+  if (!needsSalt(objects)) return [...objects];
+  return objects.map((object) => {
+    const salted = specSchema.safeParse(structuredClone(object["spec"])).data;
+    if (salted === undefined) return object;
+    const { [contentAnnotation]: _, ...annotations } = salted.template.metadata.annotations;
+    const spec = {
+      ...salted,
+      template: { ...salted.template, metadata: { ...salted.template.metadata, annotations } },
+    };
+    const { name = "", annotations: own } = object.metadata;
+    const changed =
+      object.kind === "Job"
+        ? { name: name.replace(/[^-]+$/, contentVersion(spec).slice(0, 6)) }
+        : { annotations: { [restartAnnotation]: "true", ...own } };
+    return { ...object, metadata: { ...object.metadata, ...changed }, spec };
+  });
 }
 
 /** Returns a SHA-256 in hexadecimal digits. */

@@ -1,10 +1,12 @@
 /** The additions of this capability to the API server. */
+
 import { containerOrderAnnotation } from "../../../api/rules/container-order.ts";
 import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { networkRequest } from "../contract/networks.ts";
 import { containerWaitsFeature } from "./container-waits-feature.ts";
 import { fleetFilesFeatures } from "./fleet-files-features.ts";
 import { grantNetworks } from "./networks/grant-networks.ts";
+import { refusePartialUndo } from "./refuse-partial-undo.ts";
 
 export const composeApiPlugin: ApiPlugin = {
   features: [
@@ -29,5 +31,5 @@ export const composeApiPlugin: ApiPlugin = {
       isUsedBy: (object) => networkRequest.read(object).value?.isRenamed === true,
     },
   ],
-  admission: { afterDefaults: [grantNetworks] },
+  admission: { afterDefaults: [grantNetworks, refusePartialUndo] },
 };

@@ -95,8 +95,8 @@ it("never starts with the number that its device had before", async () => {
   board.voter.connect();
   const script = "echo x >> /notes; echo $$(cat /notes; busybox stat -c %T /dev/stick); exec sleep 600";
   const service = `image: "busybox:test", restart: always, stop_grace_period: 0s, entrypoint: [sh, -c, '${script}']`;
-  const { metadata, spec } = convertToPod(`services: {main: {${service}}}`);
-  board.voter.put(podObject("main", spec, metadata));
+  const { metadata, spec, secrets } = convertToPod(`services: {main: {${service}}}`);
+  board.voter.put(...secrets, podObject("main", spec, metadata));
   await expect.poll(readLogs, soon).toEqual(["x 5\n"]);
   plugged = "null";
   for (const { id } of await engine.list(`${label.container}=main`)) await engine.stop(id, 0);

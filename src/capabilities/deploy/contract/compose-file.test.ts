@@ -60,10 +60,8 @@ services:
     "passes on the value %j as typed, and keeps a secret one out of the file",
     (value) => {
       const variables = [variable("PLAIN", value), variable("HOME", value, true), variable("a.b", "hidden", true)];
-      const { find, template } = convert({ variables });
-      const [{ env }] = template("web").spec.containers;
-      expect(env).toEqual([{ name: "PLAIN", value: value.replace("$$", () => "$$$") }]);
-      expect(Buffer.from(find("Secret", "web-environment").data.HOME, "base64").toString()).toBe(value);
+      const { data } = convert({ variables }).find("Secret", "web-environment");
+      expect([data.PLAIN, data.HOME].map((each) => Buffer.from(each, "base64").toString())).toEqual([value, value]);
       expect(write({ variables }).compose).not.toContain("hidden");
       expect(readCompose(write({ variables }), "default")?.variables).toEqual(variables);
     },
@@ -80,10 +78,11 @@ services:
     expect(find("PersistentVolumeClaim", "web-var-my-files")).toBeDefined();
     expect(template("web").metadata.annotations["devices.bramble.io/zigbee"]).toBe("/dev/ttyA");
     expect(template("web").spec.containers[0]).toMatchObject({
-      args: ["sh", "-c", "echo $$(date) $A"],
+      args: [1, 2, 3].map((number) => `$(BRAMBLE_SECRET_${number})`),
       volumeMounts: [{ mountPath: "/data" }, { mountPath: "/var/my files" }],
       resources: { limits: { "devices.bramble.io/zigbee": 1 } },
     });
+    expect(atob(find("Secret", "web-environment").data.BRAMBLE_SECRET_3)).toBe("echo $(date) $A");
     expect(notes).toEqual([]);
     expect(convert({ device: "zigbee" }).template("web").metadata.annotations).toEqual({
       "bramble.io/network": "fleet",

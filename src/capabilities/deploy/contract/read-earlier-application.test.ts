@@ -31,7 +31,8 @@ it.each(["diary", "plain", "meter", "finder"])("keeps the Service, the claim and
   for (const { kind, spec } of live.filter(({ kind }) => kind === "Service" || kind === "PersistentVolumeClaim"))
     expect(find(kind)).toMatchObject({ metadata: { name }, spec });
   const { containers, volumes = [], ...pod } = workload.spec.template.spec;
-  const [{ envFrom: _, volumeMounts: _m, resources: _r, ...container }] = containers;
+  // Variables and commands move to a Secret.
+  const [{ envFrom: _, env: _e, args: _a, command: _c, volumeMounts: _m, resources: _r, ...container }] = containers;
   expect(find(workload.kind)?.["spec"]).toMatchObject({
     selector: workload.spec.selector,
     template: {

@@ -15,7 +15,6 @@ import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
 import { isLoaded, seenNamespaces } from "../../../dashboard/store.ts";
 import { chooseApplicationName, emptyImageForm, emptyVariableRow, type ImageForm } from "../contract/image-form.ts";
-import { looksSecret } from "../contract/looks-secret.ts";
 import { chooseWorkloadKind } from "../contract/placement.ts";
 import { FurtherFields } from "./further-fields.tsx";
 import { listLoadedImages } from "./list-offers.ts";
@@ -186,7 +185,7 @@ function VariableFields({ draft: { value, set } }: FieldsProps) {
   return (
     <ListField
       label="Variables"
-      hint="A variable is public unless it is marked as Secret. On the application's page, you can later give a variable another value for one board or a group."
+      hint="Viewers see no values. Secret also keeps one off your screen, and out of the Compose file. On the application's page, you can later give a variable another value for one board or a group."
       noun="variable"
       emptyRow={emptyVariableRow}
       value={value.variables}
@@ -200,17 +199,7 @@ function VariableFields({ draft: { value, set } }: FieldsProps) {
             value={row.name}
             onChange={(name) => setRow({ name })}
           />
-          <TextField
-            label="Value"
-            hint={
-              !row.isSecret && looksSecret(row.name, row.value)
-                ? "This looks like a credential. Mark it as Secret."
-                : undefined
-            }
-            isSecret={row.isSecret}
-            value={row.value}
-            onChange={(value) => setRow({ value })}
-          />
+          <TextField label="Value" isSecret={row.isSecret} value={row.value} onChange={(value) => setRow({ value })} />
           <CheckField label="Secret" value={row.isSecret} onChange={(isSecret) => setRow({ isSecret })} />
         </>
       )}

@@ -23,9 +23,8 @@ export function FilesPreview({ files: { compose, secrets }, namespace, warnings 
           <pre class="manifest-text">{compose}</pre>
           <p class="hint">
             {secrets !== "" &&
-              `The secret variables are in ${secretsFile}, which belongs beside it. The role view cannot read them. `}
-            The command, and the variables that are not secret, are public: everybody who may view the namespace can
-            read them.
+              `The secret variables are in ${secretsFile}, which belongs beside it. `}
+            In the fleet, the role view can read neither the command nor the value of any variable.
           </p>
           <div class="tools">
             <DownloadButton name="compose.yaml" text={compose} />

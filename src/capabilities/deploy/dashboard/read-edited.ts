@@ -1,5 +1,7 @@
 /** Reads an existing application for the form. */
+
 import { apiPath } from "../../../api/api-path.ts";
+import { textOfBase64 } from "../../../api/meta/base64.ts";
 import { findObject, listObjects, readObject } from "../../../api/requests/plain-objects.ts";
 import { readEarlierFormName } from "../../../api/rules/applications/earlier-form.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
@@ -15,7 +17,7 @@ import { type KeptProject, readKeptProject } from "../../compose/contract/kept-p
 import { resolvePath } from "../../compose/contract/project-files.ts";
 import { rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
 import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
-import { secretsFile } from "../contract/compose-data.ts";
+import { asKeys, secretsFile } from "../contract/compose-data.ts";
 import { listEarlierObjects } from "../contract/earlier-objects.ts";
 import type { ImageForm } from "../contract/image-form.ts";
 import { readCompose } from "../contract/read-compose.ts";
@@ -55,7 +57,8 @@ export async function readEdited(send: SendRequest, place: ObjectPlace): Promise
     const form = secrets === undefined ? undefined : readCompose(files, place.namespace);
     if (form === undefined) return { place: keptPlace, reason: "its Compose file has more than one plain service" };
     const file = { compose: files.compose, form, place: keptPlace };
-    return { workload: place, form: withLiveValues(form, workload), file, version: JSON.stringify(files), isStopped };
+    const live = await withLiveValues(form, workload, send);
+    return { workload: place, form: live, file, version: JSON.stringify(files), isStopped };
   }
   if (readEarlierFormName(workload) !== place.name)
     return { place, reason: "the fleet has no Compose file of it that you may read" };
@@ -73,12 +76,17 @@ function readSecretsFile(kept: KeptProject): string | undefined {
 }
 
 /** An update, or a change on the application's page, is not in the file. The next edit must not take it back. */
-function withLiveValues(form: ImageForm, workload: PlainObject): ImageForm {
-  const { image = form.image, env = [] } =
-    listContainers(workload["spec"]).find(({ name }) => name === form.name) ?? {};
+async function withLiveValues(form: ImageForm, workload: PlainObject, send: SendRequest): Promise<ImageForm> {
+  const container = listContainers(workload["spec"]).find(({ name }) => name === form.name);
+  const { image = form.image, env = [], envFrom } = container ?? {};
+  const name = envFrom?.[0]?.secretRef?.name;
+  const place = { namespace: workload.metadata.namespace, resource: "secrets", name };
+  const stored = asKeys((name === undefined ? undefined : await findObject(send, apiPath(place)))?.["data"]);
   const variables = form.variables.map((row) => {
-    const live = row.isSecret ? undefined : env.find(({ name }) => name === row.name)?.value;
-    return { ...row, value: (live && unescapeDollars(live)) ?? row.value };
+    const written = env.find((variable) => variable.name === row.name)?.value;
+    const encoded = stored[row.name];
+    const live = written ? unescapeDollars(written) : typeof encoded === "string" ? textOfBase64(encoded) : undefined;
+    return { ...row, value: live ?? row.value };
   });
   const isGradual = workload.kind === "DaemonSet" ? rolloutPolicyName(workload) === gradualPolicyName : form.isGradual;
   return { ...form, image, variables, isGradual };

@@ -2,6 +2,7 @@
 
 import { forbiddenTargets } from "../../../api/services/usable-endpoints.ts";
 import { parseAddress } from "../../../lib/ipv4.ts";
+import { localNetworks } from "../../../lib/private-networks.ts";
 import type { ExternalServer } from "../contract/external-server.ts";
 import type { BackendProtocol, IngressSettings } from "../contract/ingress-settings.ts";
 import { escapeAsHex } from "../contract/path-pattern.ts";
@@ -13,6 +14,8 @@ export interface Listeners {
   readonly httpsPort: number | undefined;
   /** Whether any listener has the name `ipv6`. */
   readonly hasIpv6: boolean;
+  /** The address by which the fleet knows the board. */
+  readonly boardAddress?: string | undefined;
 }
 
 export const noRoute =
@@ -47,10 +50,23 @@ export function renderPool(
   return `\n${lines.join("\n  ")}\n`;
 }
 
-function renderRequestRules(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners): readonly string[] {
+/** Keeps the internet from a site at a modem's or a global IPv6 address, which no router's NAT hides. */
+function renderLanGate(boardAddress = ""): readonly string[] {
+  const local = localNetworks.join(" ");
+  const refusal = `http-request return status 403 content-type text/plain string "This site is not public at this address.\\n"`;
+  return [
+    "http-request set-var(txn.lan) dst,ipmask(32,64)",
+    `${refusal} unless { dst ${local} ${boardAddress} } || { src ${local} } || { src,ipmask(32,64),strcmp(txn.lan) eq 0 }`,
+  ];
+}
+
+function renderRequestRules(pool: ProxyPool, { httpsPort, hasIpv6, boardAddress }: Listeners): readonly string[] {
   const { settings, isClosed, reach, redirects, rewrite } = pool;
   const { bodyBytesMax, upstreamHost, appRoot } = settings;
-  const gate = hasIpv6 && !reach.servesIpv6 ? [`${noRoute} if { so_name ipv6 }`] : [];
+  const gate = [
+    ...(hasIpv6 && !reach.servesIpv6 ? [`${noRoute} if { so_name ipv6 }`] : []),
+    ...(reach.isPublic ? [] : renderLanGate(boardAddress)),
+  ];
   if (isClosed)
     return [
       ...gate,

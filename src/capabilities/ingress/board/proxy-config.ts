@@ -21,6 +21,8 @@ export interface ProxySettings {
   readonly address?: string;
   /** The IPv6 address to listen on; undefined if the board cannot listen on IPv6. */
   readonly ipv6Address?: string | undefined;
+  /** The address by which the fleet knows the board. */
+  readonly boardAddress?: string | undefined;
   /** The fleet's DNS server, such as `10.43.0.10:53`. It resolves ExternalName Services. */
   readonly nameServer: string;
   /** The fleet's ranges for pods and Services. */
@@ -150,7 +152,9 @@ ${renderBinds(address, "", settings)}${hasIpv6 ? renderBinds(`[${ipv6Address}]`,
 backend none
   ${noRoute}
 ${plan.pools.some(({ signInPool }) => signInPool !== undefined) ? renderSignIn(settings) : ""}${renderUserLists(plan.passwords)}${plan.pools
-  .map((pool) => renderPool(pool, slots, { httpsPort, hasIpv6 }, settings.fleetRanges))
+  .map((pool) =>
+    renderPool(pool, slots, { httpsPort, hasIpv6, boardAddress: settings.boardAddress }, settings.fleetRanges),
+  )
   .sort()
   .join("")}`;
 }

@@ -105,7 +105,7 @@ export const signInPrefix = "sign_in.";
 const plainPool = {
   settings: defaultIngressSettings,
   isClosed: false,
-  reach: { servesIpv6: false, trustedProxies: [] },
+  reach: { servesIpv6: false, isPublic: false, trustedProxies: [] },
   redirects: false,
   rewrite: undefined,
   cookie: undefined,
@@ -196,12 +196,17 @@ function planPool(
   const { ingress, settings, redirects, path, service: backend } = route;
   const namespace = ingress.metadata.namespace ?? "";
   const service = services.get(`${namespace}/${backend.name}`);
-  const { servesIpv6, trustedProxies } = classSettings(findIngressClass(ingress, classes));
+  const { servesIpv6, isPublic, trustedProxies } = classSettings(findIngressClass(ingress, classes));
+  const namesOutsiders =
+    settings.certificateIssuer !== undefined ||
+    settings.access.allowedSources !== undefined ||
+    trustedProxies.length > 0;
   const lacksGuard = Boolean(settings.access.password && !passwords) || Boolean(settings.access.signIn && !signIn);
   const treatment = {
     settings,
     isClosed: route.isClosed || lacksGuard,
-    reach: { servesIpv6, trustedProxies },
+    // An authority reaches the site from the internet, and a list of clients or proxies says who else may.
+    reach: { servesIpv6, isPublic: isPublic || namesOutsiders, trustedProxies },
     ...(passwords && { passwordList: passwords.name }),
     ...(signIn && { signInPool: signIn.name }),
     redirects,

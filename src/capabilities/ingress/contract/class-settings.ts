@@ -7,7 +7,7 @@ import { readAddressList } from "./address-list.ts";
 
 /** On an IngressClass: other classes, such as `traefik,nginx`. It serves their Ingresses while they do not exist. */
 export const alsoServesAnnotation = "bramble.io/also-serves";
-/** On an IngressClass: with `"true"`, the sites are served at the boards' IPv6 addresses, too. */
+/** On an IngressClass: with `"true"`, the sites are served to the LAN at the boards' IPv6 addresses, too; with `public`, to everybody. */
 export const ipv6Annotation = "bramble.io/ipv6";
 /** On an IngressClass: addresses of proxies in front of the boards, whose `X-Forwarded` headers are trusted. */
 const trustedProxiesAnnotation = "bramble.io/trusted-proxies";
@@ -16,6 +16,8 @@ export interface ClassSettings {
   /** The names in `alsoServesAnnotation`, in lower case. */
   readonly otherNames: readonly string[];
   readonly servesIpv6: boolean;
+  /** Whether clients from the internet are served at all addresses of the boards. */
+  readonly isPublic: boolean;
   readonly trustedProxies: readonly string[];
 }
 
@@ -26,7 +28,8 @@ export function classSettings(ingressClass: Annotated | undefined): ClassSetting
   const trusted = readAddressList(read(trustedProxiesAnnotation));
   return {
     otherNames: read(alsoServesAnnotation).match(/[^\s,]+/g) ?? [],
-    servesIpv6: read(ipv6Annotation) === "true",
+    servesIpv6: ["true", "public"].includes(read(ipv6Annotation)),
+    isPublic: read(ipv6Annotation) === "public",
     trustedProxies: typeof trusted === "string" ? [] : trusted,
   };
 }
@@ -38,6 +41,8 @@ export function validateClassSettings({ metadata: { annotations } }: Annotated):
   const path = (key: string) => `metadata.annotations[${key}]`;
   return [
     ...(typeof list === "string" ? [invalid(path(trustedProxiesAnnotation), trusted, list)] : []),
-    ...(/^(true|false|)$/i.test(ipv6.trim()) ? [] : [invalid(path(ipv6Annotation), ipv6, "must be true or false")]),
+    ...(/^(true|false|public|)$/i.test(ipv6.trim())
+      ? []
+      : [invalid(path(ipv6Annotation), ipv6, "must be true, false or public")]),
   ];
 }

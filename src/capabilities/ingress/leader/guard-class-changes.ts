@@ -2,15 +2,18 @@
  * Admission does not check an Ingress whose class the boards do not serve. So a change of the classes must not begin
  * to serve one that its author could not have got served.
  */
+
 import { ApiError } from "../../../api/api-error.ts";
 import { isIngressClass } from "../../../api/kinds/kind-guards.ts";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
 import { ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
 import type { Node } from "../../../api/kinds/node.ts";
-import { enforcesPodSecurity } from "../../../api/rules/pod-security/namespace-policies.ts";
+import { roleBindingResource } from "../../../api/kinds/rbac/role-binding.ts";
+import { mayHaveLimitedUsers } from "../../../api/rules/pod-security/namespace-policies.ts";
 import type { AdmissionContext, Submitted, ValidatingStep } from "../../../apiserver/admission/admission.ts";
 import { objectKey } from "../../../apiserver/storage/object-key.ts";
+import { readCollection } from "../../../apiserver/storage/object-store.ts";
 import { isHostOfBoard } from "../contract/board-hosts.ts";
 import { ingressHosts } from "../contract/host-owners.ts";
 import { findIngressClass, isOwnClass } from "../contract/ingress-class.ts";
@@ -32,7 +35,7 @@ async function refuseUncheckedIngresses(context: AdmissionContext, request: Subm
   if (added.length === 0) return undefined;
   const nodes = await readNodes(context);
   for (const ingress of added) {
-    if (!(await mayHaveLimitedUsers(context, ingress))) continue;
+    if (!(await mayHaveLimitedAuthor(context, ingress))) continue;
     const others = [...ingresses, ...added.filter((each) => each !== ingress)];
     const fault = findUsesAsNewest(ingress, others, services, nodes)[0]?.message ?? describeBoardsHost(ingress, nodes);
     if (fault === undefined) continue;
@@ -42,10 +45,10 @@ async function refuseUncheckedIngresses(context: AdmissionContext, request: Subm
   return undefined;
 }
 
-/** Without Pod Security, a namespace's users have all boards anyway. */
-async function mayHaveLimitedUsers({ fleet }: AdmissionContext, { metadata }: Ingress): Promise<boolean> {
+async function mayHaveLimitedAuthor({ fleet }: AdmissionContext, { metadata }: Ingress): Promise<boolean> {
   const namespace = await fleet.get(objectKey(namespaceResource, { name: metadata.namespace ?? "" }));
-  return enforcesPodSecurity(namespace?.object.metadata.labels);
+  const bindings = await readCollection(fleet, roleBindingResource, metadata.namespace);
+  return mayHaveLimitedUsers(namespace?.object.metadata.labels, bindings.length > 0);
 }
 
 function describeBoardsHost(ingress: Ingress, nodes: readonly Node[]): string | undefined {

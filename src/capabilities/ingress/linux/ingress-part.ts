@@ -45,6 +45,7 @@ async function startIngress(context: BoardPartContext): Promise<RunningPart> {
     health: context.health,
     log: context.log.with({ room: "ingress" }),
     directory: ingressDirectory,
+    boardAddress: address,
     nameServer: `${serviceRange.dnsAddress}:53`,
     fleetRanges: [podCidr, serviceRange.cidr],
     httpPort: board.ingressPorts.http || undefined,

@@ -79,6 +79,8 @@ export interface IngressProxyOptions extends PartContext {
   /** The address to listen on; all of the board's by default. */
   readonly address?: string;
   readonly ipv6Address?: string;
+  /** The address by which the fleet knows the board. */
+  readonly boardAddress?: string;
   /** The address and port of the DNS server that resolves ExternalName Services. */
   readonly nameServer: string;
   /** The fleet's ranges for pods and Services. */
@@ -246,6 +248,7 @@ export class IngressProxy {
     const ipv6 = servesIpv6(planWithout(new Set())) ? await this.#chooseIpv6Address(ports) : {};
     const settings = {
       ipv6Address: ipv6.address,
+      boardAddress: this.#options.boardAddress,
       socket: join(directory, proxyPaths.socket),
       ...(address !== undefined && { address }),
       nameServer,

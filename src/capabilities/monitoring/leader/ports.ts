@@ -25,8 +25,8 @@ export interface WebAnswer {
   readonly retryAfter?: string | undefined;
   /** The seconds until the next request is allowed, if the `X-RateLimit` headers report that none is left. */
   readonly resetAfter?: string | undefined;
-  /** The beginning of the body, if the status is 400 or higher. */
-  readonly errorBody?: string | undefined;
+  /** The beginning of the body. */
+  readonly body?: string | undefined;
 }
 
 export interface BrokerSessionOptions {

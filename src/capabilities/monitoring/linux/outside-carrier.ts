@@ -8,7 +8,7 @@ import { createProxyAgent, findLoginError, toProxyError } from "../../../platfor
 import type { Carrier, Destination, WebAnswer, WebRequest } from "../leader/ports.ts";
 import { connectBroker } from "./broker-session.ts";
 
-const errorBodyLengthMax = 4_096;
+const bodyLengthMax = 4_096;
 
 export const outsideCarrier: Carrier = { request: sendHttpRequest, connect: connectBroker };
 
@@ -53,21 +53,21 @@ async function readAnswer(response: IncomingMessage): Promise<WebAnswer> {
     location: headers.location,
     retryAfter: headers["retry-after"],
     resetAfter: isUsedUp ? headers["x-ratelimit-reset-after"]?.toString() : undefined,
-    errorBody: status >= 400 ? await readErrorBody(response) : undefined,
+    body: await readBody(response),
   };
 }
 
-async function readErrorBody(response: IncomingMessage): Promise<string> {
+async function readBody(response: IncomingMessage): Promise<string> {
   let body = "";
   try {
     for await (const chunk of response.setEncoding("utf8")) {
       body += chunk;
-      if (body.length >= errorBodyLengthMax) break;
+      if (body.length >= bodyLengthMax) break;
     }
   } catch {
     // The status counts even if the body breaks off.
   }
-  return body.slice(0, errorBodyLengthMax);
+  return body.slice(0, bodyLengthMax);
 }
 
 function buildAuthorizationHeader({ token, username, password = "" }: Destination): Record<string, string> {

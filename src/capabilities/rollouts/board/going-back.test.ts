@@ -12,7 +12,8 @@ import { apiObject } from "../../../protocol/board-link.ts";
 import { findCrashedContainer } from "../contract/trial.ts";
 import { clearedMs, linkAwayAgainMs, linkAwayMs, unwantedMs } from "./plan.ts";
 
-const onTrial = { trial: { deadlineSeconds: 300 } };
+const trial = { deadlineSeconds: 300 };
+const onTrial = { trial, container: { securityContext: { capabilities: { add: ["NET_ADMIN"] } } } };
 const deleted = { deletionTimestamp: "2023-11-14T22:13:20Z", deletionGracePeriodSeconds: 1 };
 const withRate = { env: [{ name: "RATE", valueFrom: { configMapKeyRef: { name: "settings", key: "rate" } } }] };
 const settings = (rate: string) => ({
@@ -100,7 +101,10 @@ describe("a board's last good pod", () => {
     bench.board.voter.put(settings("bad"));
     await bench.pass(4_000);
     await endGoodPod();
-    bench.board.voter.put(settings("bad"), sensorPod("2", { ...onTrial, container: withRate }));
+    bench.board.voter.put(
+      settings("bad"),
+      sensorPod("2", { ...onTrial, container: { ...onTrial.container, ...withRate } }),
+    );
     await bench.runs("2");
     await bench.engine.pull("other:0");
     Object.assign(bench.engine, { imageSpace: async () => ({ sizeBytes: 10, freeBytes: 0 }) });
@@ -201,7 +205,7 @@ describe("a pod on trial", () => {
 
   it("is blamed for a second outage, even if its version has passed the rollout meanwhile", async () => {
     await switchTo("cuts");
-    await tryAgain("cuts", { trial: {} });
+    await tryAgain("cuts", { ...onTrial, trial: {} });
     expect(await failure("cuts-again")).toMatchObject({
       reason: "WentBack",
       message: expect.stringContaining("twice"),
@@ -217,11 +221,21 @@ describe("a pod on trial", () => {
     expect(bench.containers()).toEqual(before);
   });
 
+  it("is not blamed if it cannot change the board's network", async () => {
+    await runGoodPod();
+    await endGoodPod();
+    bench.board.voter.put(sensorPod("2", { trial }));
+    await bench.runs("2");
+    cutLink();
+    await bench.pass(2 * linkAwayMs);
+    expect(bench.images()).toEqual(["sensor:2"]);
+  });
+
   it("needs no stand-in while the old pod runs beside it", async () => {
     await runGoodPod();
     const [old] = bench.apps();
-    bench.board.voter.put(sensorPod("cuts", { ...onTrial, container: { ports: [] } }));
-    await tryAgain("cuts", { ...onTrial, container: { ports: [] } });
+    bench.board.voter.put(sensorPod("cuts", { ...onTrial, container: { ...onTrial.container, ports: [] } }));
+    await tryAgain("cuts", { ...onTrial, container: { ...onTrial.container, ports: [] } });
     expect(await failure("cuts-again")).toMatchObject({ reason: "WentBack" });
     expect(bench.apps()).toEqual([old]);
   });

@@ -1,7 +1,9 @@
 /** Decides when a board falls back to the last good pod of a DaemonSet by itself, and when that fallback ends. Pure. */
+
 import { z } from "zod";
+import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodActive } from "../../../api/kinds/pod-state.ts";
+import { containersOf, isPodActive } from "../../../api/kinds/pod-state.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
@@ -126,6 +128,8 @@ function findRollbackCause(pod: Pod, standing: Standing, { link, podHistory }: S
   const { deadlineSeconds = Number.POSITIVE_INFINITY } = readTrialSettings(pod) ?? {};
   if (unreadyMs > 0 && unreadyMs >= deadlineSeconds * 1_000)
     return { uid, cause: `the pod was not Ready within ${deadlineSeconds} s`, reason: wentBackReason };
+  // Old code may not fit the data that the new code has written, so an outage alone must not bring it back.
+  if (begunMs !== undefined && !mayAffectNetwork(pod)) return undefined;
   const firstWaitMs = link.wasEverUp ? linkAwayMs : linkAwayAfterStartMs;
   const waitMs = isSuspect(pod, standing) ? linkAwayAgainMs : firstWaitMs;
   // A pod may provide the link itself, so the timeout counts from the pod's start at the earliest.
@@ -133,6 +137,12 @@ function findRollbackCause(pod: Pod, standing: Standing, { link, podHistory }: S
   if (begunMs === undefined)
     return { uid, cause: "the board lost its link before the pod could start", reason: wentBackInVainReason };
   return { uid, cause: "the board lost its link after the pod began" };
+}
+
+function mayAffectNetwork(pod: Pod): boolean {
+  const isMighty = ({ securityContext: { privileged, capabilities } = {} }: Container) =>
+    privileged === true || capabilities?.add?.some((name) => /^(CAP_)?(NET_ADMIN|SYS_ADMIN|ALL)$/i.test(name)) === true;
+  return pod.spec.hostNetwork === true || pod.spec.hostPID === true || containersOf(pod).some(isMighty);
 }
 
 /** One outage that ends with a pod may be chance. It only makes the version a suspect, which gets a second try. */

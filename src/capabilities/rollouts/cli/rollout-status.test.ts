@@ -19,7 +19,7 @@ beforeEach(async () => {
 afterEach(() => fleet.small.stop());
 
 async function bramble(line: string, api = fleet.small.test.api.asTransport(administrator)) {
-  const result = await brambleCommand(line, { actions: { connect: async () => connectionTo(api) } });
+  const result = await brambleCommand(line, { actions: { connect: async () => connectionTo(api) }, meanwhile: (delayMs) => fleet.small.pass(delayMs) });
   await fleet.small.pass(500);
   return result;
 }
@@ -281,4 +281,15 @@ it("reports no success for a version without a probe that crashes at once", asyn
     await small.test.send("PUT", path, { ...pod, status: { ...pod?.status, containerStatuses } });
   };
   expect(await status(crash)).toMatchObject({ code: 1, out: expect.not.stringContaining("successfully") });
+});
+
+it("reports success only when the last stage's pods have lasted", async () => {
+  await fleet.setPolicy({ stages: [{ name: "all", waitSeconds: 60 }] });
+  await fleet.create({ "bramble.io/rollout-policy": "careful" });
+  await fleet.setImage("v2");
+  await fleet.runs(["v2", "v2", "v2", "v2"]);
+  await fleet.small.pass(10_000);
+  expect((await rollout("status --watch=false")).out).not.toContain("successfully rolled out");
+  await fleet.small.pass(60_000);
+  expect((await rollout("status --watch=false")).out).toContain("successfully rolled out");
 });

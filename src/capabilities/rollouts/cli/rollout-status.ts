@@ -18,7 +18,7 @@ import { blamesRestoredVersion, findMainFailure } from "../contract/failure-text
 import { readRolloutStatus } from "../contract/history/read-history.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
 import { remindOfOldPins } from "../contract/pins/describe-pins.ts";
-import type { RolloutStatus } from "../contract/rollout-state.ts";
+import { isUnproven, type RolloutStatus } from "../contract/rollout-state.ts";
 import { formatBusyPods } from "./busy-pods.ts";
 import { describeRunningVersions } from "./count-running.ts";
 import { findEnding } from "./remaining-boards.ts";
@@ -196,6 +196,8 @@ function createProgressPrinter(
     const isSettled = ending !== undefined && (watch ? endingLooks >= ending.looks : !ending.isFailure);
     if (isSettled && ending.isFailure)
       throw new UsageError(`${kind} "${name}" ${ending.words}: correct the version, or undo it`);
+    const hasPods = pods.pods.length > 0;
+    if ((progress.done || isSettled) && hasPods && known !== undefined && isUnproven(known)) return false;
     if (progress.done && watch && !(await confirmYoungContainers(session, workload))) return false;
     // The workload's counts leave out offline and pinned boards, although their stage may not have begun.
     const unapproved = progress.done && known?.approval !== undefined ? exceptUnapproved : undefined;

@@ -77,6 +77,7 @@ const statusSchema = define(
     message: text,
     undoing: text,
     needsAttention: flag,
+    hasLasted: flag,
     approval: text,
     failures: z.array(failureSchema).optional(),
     leftBehind: z.array(leftBehindSchema).optional(),
@@ -94,6 +95,7 @@ const statusSchema = define(
     undoing: "While the workload returns to the good version: why the other one was given up.",
     leftBehind: "The first boards of a DaemonSet on which the version does not run, each with its reason.",
     leftBehindCount: "How many such boards there are in all.",
+    hasLasted: "The pods of the version have been Ready for their stage's `waitSeconds`, without a restart.",
     needsAttention: "The rollout cannot go on until a person changes something.",
     approval: "While a stage waits for a person: the value for the workload's `bramble.io/rollout-approved`.",
   },
@@ -123,3 +125,8 @@ export const rolloutStateResource: Resource<RolloutState> = defineResource<Rollo
     { name: "Message", description: "What it waits for.", cell: ({ status }) => status.message ?? "" },
   ],
 });
+
+/** Whether it is too early to call the version a success, because its pods have not run long enough to show a crash. */
+export function isUnproven({ phase, good, version, approval, hasLasted }: RolloutStatus): boolean {
+  return phase === "Progressing" && good !== undefined && good !== version && approval === undefined && !hasLasted;
+}

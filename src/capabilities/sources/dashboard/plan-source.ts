@@ -6,7 +6,8 @@ import type { PlainObject } from "../../../api/rules/manifests/manifest-object.t
 import { applyMergePatch } from "../../../api-machinery/patch/merge-patch.ts";
 import type { PlannedChange } from "../../../dashboard/link/planned-change.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { type Source, type SourceName, sourceType } from "./source-requests.ts";
+import { companionLabel, nameCompanions } from "../contract/companions.ts";
+import { type Source, sourceType } from "./source-requests.ts";
 
 export interface RepositoryInput {
   readonly url: string;
@@ -46,24 +47,9 @@ export const emptyRepository: RepositoryInput = {
   hostKeys: "",
 };
 
-/** On the account, binding and Secret that the form makes for a source, so that they can be removed with it. */
-export const companionLabel = ["app.kubernetes.io/managed-by", "bramble-dashboard"] as const;
-const rbacGroup = "rbac.authorization.k8s.io";
 const credentialKeys = ["username", "password", "token", "ca.crt", "ssh-privatekey", "known_hosts"];
 /** The merge patch that removes a server's credentials from a Secret's data. Other keys, such as an age key, stay. */
 const withoutCredentials = Object.fromEntries(credentialKeys.map((key) => [key, null]));
-
-/** Names the objects that the form may make for a source. */
-export function nameCompanions({ namespace, name: sourceName }: SourceName) {
-  const name = `${sourceName}-git`;
-  const apiVersion = `${rbacGroup}/v1`;
-  return {
-    account: { apiVersion: "v1", kind: "ServiceAccount", namespace, name },
-    secret: { apiVersion: "v1", kind: "Secret", namespace, name },
-    binding: { apiVersion, kind: "RoleBinding", namespace, name },
-    fleetBinding: { apiVersion, kind: "ClusterRoleBinding", name: `${namespace}:${name}` },
-  };
-}
 
 export function isSshAddress(url: string): boolean {
   return /^\s*(ssh:\/\/|[\w.-]+@)/.test(url);
@@ -87,7 +73,11 @@ export function planNewSource(input: NewSourceInput): readonly PlannedChange[] {
   const data = readCredentials(input, false);
   const isFleetWide = input.rights === "fleet";
   const grant = {
-    roleRef: { apiGroup: rbacGroup, kind: "ClusterRole", name: isFleetWide ? "cluster-admin" : "edit" },
+    roleRef: {
+      apiGroup: "rbac.authorization.k8s.io",
+      kind: "ClusterRole",
+      name: isFleetWide ? "cluster-admin" : "edit",
+    },
     subjects: [{ kind: account.kind, namespace: account.namespace, name: account.name }],
   };
   const forAccount = [planCompanion(account, {}), planCompanion(isFleetWide ? fleetBinding : binding, grant)];

@@ -54,7 +54,8 @@ export function RemoveSourceForm({ source, onClose }: SourceFormProps) {
     >
       <p>
         The fleet stops following this source. It has applied {formatCount(status.objects.length, "object")}, and
-        deletes none of them: applications keep running with their data, and you can then change or delete them here.
+        deletes none of them: applications keep running with their data, and you can then change or delete them here. A
+        ServiceAccount that was made for this source is removed, with its rights.
       </p>
     </ChangeForm>
   );

@@ -120,9 +120,17 @@ export function toApplyConfiguration(
     ...(template !== undefined && { [templateAnnotation]: contentVersion(template) }),
   };
   return {
-    ...withSecretData(manifest),
+    ...withSecretData(withLastingJob(manifest)),
     metadata: { ...own, ...(namespace !== undefined && { namespace }), annotations },
   };
+}
+
+/** A finished Job must stay, because the next round would create a missing one, and so run it again. */
+function withLastingJob(manifest: PlainObject): PlainObject {
+  if (manifest.apiVersion !== "batch/v1" || manifest.kind !== "Job" || !isPlainObject(manifest["spec"]))
+    return manifest;
+  const { ttlSecondsAfterFinished: _, ...spec } = manifest["spec"];
+  return { ...manifest, spec };
 }
 
 /** Moves `stringData` into `data`. Otherwise the applier would not own the keys, and removed keys would stay. */

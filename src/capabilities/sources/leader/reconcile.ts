@@ -5,6 +5,7 @@ import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
 import { acceptAnnotation, syncAnnotation } from "../contract/annotations.ts";
 import { type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
+import { ownAccount } from "./own-account.ts";
 import type { SourcePorts } from "./ports.ts";
 import type { SourceSync } from "./source-sync.ts";
 
@@ -13,7 +14,8 @@ export function manifestSourceController(context: ControllerContext, ports: Sour
   const syncs = new Map<string, SourceSync>();
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    const source = sources.cache.get(key);
+    const cached = sources.cache.get(key);
+    const source = cached && (await ownAccount(context.client, cached, signal));
     const isActive = source !== undefined && source.metadata.deletionTimestamp === undefined;
     if (!isActive || syncs.get(key)?.uid !== source.metadata.uid) {
       await syncs.get(key)?.close();
@@ -40,6 +42,6 @@ export function manifestSourceController(context: ControllerContext, ports: Sour
   });
 }
 
-function syncKey({ metadata: { uid, generation, annotations } }: ManifestSource): string {
-  return `${uid} ${generation} ${annotations?.[acceptAnnotation]} ${annotations?.[syncAnnotation]}`;
+function syncKey({ metadata: { uid, generation, annotations, deletionTimestamp } }: ManifestSource): string {
+  return `${uid} ${generation} ${deletionTimestamp} ${annotations?.[acceptAnnotation]} ${annotations?.[syncAnnotation]}`;
 }

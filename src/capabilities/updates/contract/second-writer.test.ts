@@ -8,7 +8,7 @@ import {
 } from "../../../../test/support/client/objects.ts";
 import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import type { Workload } from "../../../api/rules/workload-template.ts";
-import { explainSecondWriter, overlapsWriters } from "./second-writer.ts";
+import { overlapsWriters } from "./second-writer.ts";
 
 const claim = { persistentVolumeClaim: { claimName: "data" } };
 const folder = { hostPath: { path: "/srv/db" } };
@@ -54,20 +54,4 @@ it.each<[string, Workload]>([
   ["a usual Compose service", makeComposeService("")],
 ])("finds none with %s", (_, workload) => {
   expect(overlapsWriters(workload)).toBe(false);
-});
-
-it.each<[string, Workload, string]>([
-  [
-    "a Deployment",
-    makeDeployment("db", using(claim)),
-    "use the strategy Recreate: `bramble patch deployment/db -n default",
-  ],
-  ["a DaemonSet", makeDaemonSet("db", using(claim, surge)), "use maxSurge: 0: `bramble patch daemonset/db"],
-  ["a Compose service", makeComposeService("update_config: {order: start-first}"), "remove `order: start-first`"],
-])("names the remedy for %s", (_, workload, words) => {
-  expect(explainSecondWriter(workload)).toContain(words);
-});
-
-it("does not warn of a claim that replicas share anyway", () => {
-  expect(explainSecondWriter(makeDeployment("db", using(claim, { replicas: 2 })))).toBeUndefined();
 });

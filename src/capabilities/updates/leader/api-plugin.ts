@@ -1,7 +1,6 @@
 /** The additions of this capability to the API server. */
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { differByUpdate } from "../../../api/rules/one-writer.ts";
 import { workloadResources } from "../../../api/rules/workload-kinds.ts";
 import { getTemplate, type Workload, withTemplate } from "../../../api/rules/workload-template.ts";
 import type { MutatingStep } from "../../../apiserver/admission/admission.ts";
@@ -9,7 +8,6 @@ import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/bootstrap/rules.ts";
 import { toOneLine } from "../../../lib/one-line.ts";
 import { isFromSource } from "../contract/is-from-source.ts";
-import { explainSecondWriter } from "../contract/second-writer.ts";
 import { readUpdateSettings } from "../contract/update-settings.ts";
 import { listImages, withImages } from "../contract/workload-images.ts";
 
@@ -50,21 +48,12 @@ const keepTakenUpdates: MutatingStep = (_, { object, oldObject, subresource, que
   return kept;
 };
 
-/** The fleet's own update and its undo end the old pod first, so only other writes get the warning. */
-const warnOfSecondWriter: MutatingStep = (_, { object, oldObject, subresource, warn }) => {
-  if (subresource !== undefined || !isWorkload(object)) return object;
-  const isUpdate = oldObject && isWorkload(oldObject) && differByUpdate(getTemplate(oldObject), getTemplate(object));
-  const danger = isUpdate ? undefined : explainSecondWriter(object);
-  if (danger !== undefined) warn(toOneLine(danger, 1_000));
-  return object;
-};
-
 export const updatesApiPlugin: ApiPlugin = {
   kindRules: [...workloadResources, namespaceResource].map((resource) => ({
     resource,
     warnings: (object) => [readOwnSettings(object)?.problem ?? []].flat(),
   })),
-  admission: { afterDefaults: [keepTakenUpdates, warnOfSecondWriter] },
+  admission: { afterDefaults: [keepTakenUpdates] },
   features: [
     { name: "image updates", needs: "ImageUpdates", isUsedBy: (object) => readOwnSettings(object) !== undefined },
   ],

@@ -228,11 +228,3 @@ it("holds an update while the writer's board is offline", slowly, async () => {
   await fleet.waitUntil(async () => (await db.findOffer()) !== undefined);
   expect(await db.findOffer()).toMatchObject({ state: "Waiting", message: expect.stringContaining("b2 is offline") });
 });
-
-it("warns of a rolling update on a claim, until its remedy is typed", slowly, async () => {
-  await using fleet = await UpdateFleet.start();
-  const [warning = ""] = (await startDatabase(fleet)).warnings;
-  const patch = /Recreate: `bramble patch deployment\/db -n default -p '(.*)'`$/.exec(warning)?.[1] ?? "";
-  const reply = await fleet.rollouts.small.test.send("PATCH", `${apps}/deployments/db`, JSON.parse(patch), patchType);
-  expect([reply.status, reply.warnings ?? []]).toEqual([200, []]);
-});

@@ -1,9 +1,11 @@
 /** Markers, the trash, stray directories and the orders of `bramble volume`, on a real directory. */
+
 import { existsSync, globSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { ageTrash } from "../../../../test/support/capabilities/volumes/board/age-trash.ts";
 import {
   VolumeBench,
   volumeName,
@@ -215,10 +217,11 @@ describe("the trash", () => {
     await bench.create(4, "");
     await bench.directories.moveToTrash(bench.directoryOf(4), "moved");
     bench.forget(4);
-    otherBytes = 550;
-    await pass(3_000);
-    await expect.poll(claimsInTrash).toEqual(["data-3", "data-2", "data-1"]);
     otherBytes = 650;
+    await pass(3_000);
+    // Only data stays for a day, however full the disk is.
+    await expect.poll(claimsInTrash).toEqual(["data-3", "data-2", "data-1"]);
+    ageTrash(bench.directories.trash);
     await pass(3_000);
     await expect.poll(claimsInTrash).toEqual(["data-3", "data-2"]);
   });
@@ -235,13 +238,28 @@ describe("the trash", () => {
     otherBytes = 750;
     await bench.create(2, "large");
     await bench.delete(2);
+    await bench.until("it is listed", ({ trash }) => trash.length === 2);
+    ageTrash(bench.directories.trash);
+    await pass(3_000);
     const { removedEarly, trash } = await bench.until("it is gone", ({ removedEarly }) => removedEarly?.length === 1);
     expect(removedEarly).toMatchObject([{ origin: { namespace: "shop", claim: "data-2" } }]);
     expect(trash).toMatchObject([{ name: volumeName(1) }]);
   });
 
+  it("keeps a directory in place while a backup reads it", async () => {
+    await bench.create(1, "note");
+    const reader = bench.directories.keepInPlace(bench.directoryOf(1));
+    const moved = bench.directories.moveToTrash(bench.directoryOf(1), "deleted");
+    await trashed(2);
+    expect(claimsInTrash()).toEqual(["data-2"]);
+    reader[Symbol.dispose]();
+    await moved;
+    expect(claimsInTrash()).toEqual(["data-1", "data-2"]);
+  });
+
   it("makes way for data that arrives, but not for data that would not fit anyway", async () => {
     for (const number of [1, 2, 3]) await trashed(number);
+    ageTrash(bench.directories.trash);
     expect(await bench.directories.makeSpace(bench.disk, 1_001)).toContain("free some space");
     expect(claimsInTrash()).toHaveLength(3);
     expect(await bench.directories.makeSpace(bench.disk, 750)).toBeUndefined();

@@ -5,6 +5,7 @@
 
 import type { EventRecorder } from "../../../agent/events/event-recorder.ts";
 import { label, observePod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
+import { execCommand } from "../../../agent/pod/secret-command.ts";
 import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
 import type { BoardPods } from "../../../agent/volumes/claim-driver.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -149,7 +150,7 @@ export class ClaimPauses {
       );
       if (command === undefined || target === undefined) return;
       const signal = when === "before" ? this.#ending.signal : undefined;
-      const { exitCode, output } = await this.#context.runtime.exec(target.id, command, timeoutMs, signal);
+      const { exitCode, output } = await execCommand(this.#context, { ...target, pod }, command, timeoutMs, signal);
       if (exitCode === 0) return;
       // Only the event gets the hook's output, because the error is published in MQTT topics and alerts.
       const reason = when === "before" ? "FailedBeforeCopyHook" : "FailedAfterCopyHook";

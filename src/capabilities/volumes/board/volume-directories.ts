@@ -77,6 +77,7 @@ export class VolumeDirectories implements DirectoryAccess {
   readonly #openKeptData: VolumeDirectoriesOptions["openKeptData"];
   /** One lock per volume directory. A replacement has two steps, and no caller may see the state between them. */
   readonly #turns = new KeyedMutex();
+  readonly #readers = new Set<{ readonly directory: string; readonly ended: Promise<void> }>();
 
   constructor(options: VolumeDirectoriesOptions) {
     const { volumesDirectory, calls, clock, random, volumes, openKeptData, onError } = options;
@@ -198,8 +199,21 @@ export class VolumeDirectories implements DirectoryAccess {
     return this.#turns.run(directory, () => this.#finishOrUndoReplacement(directory));
   }
 
+  keepInPlace(directory: string): Disposable {
+    const { promise: ended, resolve } = Promise.withResolvers<void>();
+    const reader = { directory, ended };
+    this.#readers.add(reader);
+    return {
+      [Symbol.dispose]: () => {
+        this.#readers.delete(reader);
+        resolve();
+      },
+    };
+  }
+
   /** Moves a volume's directory, or a copy of it, to the trash. Does nothing if it is gone. */
-  moveToTrash(path: string, reason: TrashReason): Promise<void> {
+  async moveToTrash(path: string, reason: TrashReason): Promise<void> {
+    for (const { directory, ended } of this.#readers) if (directory === path) await ended;
     const name = basename(path);
     const directory = join(dirname(path), name.startsWith(copyPrefix) ? name.slice(copyPrefix.length) : name);
     return this.#turns.run(directory, async () => {

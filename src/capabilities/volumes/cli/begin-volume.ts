@@ -3,7 +3,7 @@
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
-import { annotate, list, requireReady } from "../../../api/typed-requests.ts";
+import { list, requireReady } from "../../../api/typed-requests.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
@@ -12,9 +12,9 @@ import { describeSplitClaimGroup } from "../contract/claim-siblings.ts";
 import { getCopyPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import { hasUnreadableReport, readCopyReports } from "../contract/copy-report.ts";
 import { isDataBehind } from "../contract/data-instances.ts";
-import { giveClaimsDirectories } from "../contract/give-directories.ts";
+import { startClaimsEmpty } from "../contract/give-directories.ts";
 import { explainRefusedHold } from "../contract/operations/claim-holds.ts";
-import { dataMissingCondition, emptyStartPrefix, startedEmptyAnnotation } from "../contract/volume-names.ts";
+import { dataMissingCondition } from "../contract/volume-names.ts";
 import { readClaim } from "./copy-volume.ts";
 
 export interface StartEmptyFlags {
@@ -46,9 +46,7 @@ export async function startEmpty(session: ObjectSession, name: string, flags: St
   await requireReady(session, to);
   const refusal = explainRefusedHold(claim, { action: "UseDirectory", claims: [{ name }] });
   if (refusal !== undefined) throw new UsageError(refusal);
-  await annotate(session, claim, { [startedEmptyAnnotation]: new Date(io.nowMs()).toISOString() });
-  const id = `${emptyStartPrefix}${io.random.below(2 ** 30).toString(16)}`;
-  await giveClaimsDirectories(session, [{ claim, from: board, board: to, id }], { force: false, keepsPods: true });
+  await startClaimsEmpty(session, [{ claim, board }], to, { force: false, keepsPods: true });
   const apart = await describeSplitClaimGroup(session, claim, to);
   io.out(`The volume of ${name} on ${to} is empty${apart === undefined ? ", and its pods start" : ""}.\n`);
   if (apart !== undefined) io.err(apart);

@@ -1,7 +1,11 @@
 /** `bramble volume promote`: shows the data loss, asks for a confirmation, and promotes the copies of a pod. */
+
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { type PromotionOptions, preparePromotion } from "../contract/prepare-promotion.ts";
+import { listCompleteCopies } from "../../../protocol/telemetry/data-losses.ts";
+import type { ClaimName } from "../contract/claim-groups.ts";
+import { isBackupNewer, type PromotionOptions, preparePromotion } from "../contract/prepare-promotion.ts";
+import { readOverview } from "../contract/volume-requests.ts";
 import { readClaim } from "./copy-volume.ts";
 
 export interface PromoteFlags extends PromotionOptions {
@@ -23,4 +27,13 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
   if (!flags.yes && (await io.ask?.(question)) !== true)
     throw new UsageError("nothing was changed: confirm with --yes");
   io.out(`${await promotion.run()}\n`);
+}
+
+/** Returns the claim's board if that is offline, and a backup has newer data than every copy. */
+export async function findBoardWithNewerBackup(session: ObjectSession, claim: ClaimName): Promise<string | undefined> {
+  // The promotion reports what the user may not read.
+  const { claims = [] } = (await readOverview(session).catch(() => undefined)) ?? {};
+  const known = claims.find(({ namespace, name }) => namespace === claim.namespace && name === claim.name);
+  const [copy] = known?.offlineMs === undefined ? [] : listCompleteCopies(known);
+  return known !== undefined && copy !== undefined && isBackupNewer(known, copy) ? known.node : undefined;
 }

@@ -17,7 +17,7 @@ import { restoreVolume, saveVolume } from "./copy-volume.ts";
 import { addFilesCommands } from "./files-commands.ts";
 import { type MoveFlags, moveVolume } from "./move-claims.ts";
 import { followClaimOperation, type OperationFlags } from "./operation-command.ts";
-import { type PromoteFlags, promoteCopy } from "./promote-copy.ts";
+import { findBoardWithNewerBackup, type PromoteFlags, promoteCopy } from "./promote-copy.ts";
 import { formatRetainedVolumes } from "./retained-volumes.ts";
 import { addTrashCommands } from "./trash-commands.ts";
 import { verifyCopies } from "./verify-copies.ts";
@@ -62,7 +62,11 @@ export function addVolumeCommands(
     volume.command("promote").description("make a claim's copy its volume, after the loss of its board"),
   )
     .argument("[claim]", "its name, or app/NAME")
-    .option("--board <board>", "instead of a claim: all applications of this lost board, from copies or else backups")
+    .option(
+      "--board <board>",
+      "instead of a claim: all applications of this lost board, from their newest copies or backups",
+    )
+    .option("--start-empty", "with --board: start applications that have neither empty, without a question")
     .option("--to <board>", "the board whose copy is used; by default the one with the newest")
     .option("--yes", "do not ask", false)
     .option(
@@ -72,7 +76,13 @@ export function addVolumeCommands(
     )
     .action(async (claim: string | undefined, flags: Flags & PromoteFlags & { readonly board?: string }) => {
       const { board } = flags;
-      if (claim !== undefined && board === undefined) return promoteCopy(await openShare(flags), claim, flags);
+      if (claim !== undefined && board === undefined) {
+        const session = await openShare(flags);
+        const only = { namespace: session.namespace ?? "", name: claim };
+        const lost = flags.force || flags.to !== undefined ? undefined : await findBoardWithNewerBackup(session, only);
+        if (lost === undefined) return promoteCopy(session, claim, flags);
+        return recoveries.recoverBoard(await open(flags), lost, { ...flags, only });
+      }
       if (claim !== undefined || board === undefined)
         throw new UsageError("name either a claim, or a board with --board");
       if (flags.force || flags.namespace !== undefined)

@@ -2,11 +2,17 @@
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { askEveryMs, type RequestSession, read, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
+import {
+  annotate,
+  askEveryMs,
+  type RequestSession,
+  read,
+  retryUntilVoterAnswers,
+} from "../../../api/typed-requests.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { poll } from "../../../lib/poll.ts";
 import { runOperation, type WantedOperation } from "./operations/run-operation.ts";
-import { beginWithAnnotation } from "./volume-names.ts";
+import { beginWithAnnotation, emptyStartPrefix, startedEmptyAnnotation } from "./volume-names.ts";
 import { volumeReportOf } from "./volume-report.ts";
 
 const beginMsMax = 180_000;
@@ -45,6 +51,21 @@ export async function giveClaimsDirectories(
     keepsPods,
     ...(removeOld && { removeOld }),
   });
+}
+
+/** Gives the claims empty directories on the board `to`. Backups of their former data stay until a person releases them. */
+export async function startClaimsEmpty(
+  session: RequestSession,
+  claims: readonly { readonly claim: PersistentVolumeClaim; readonly board: string }[],
+  to: string,
+  options: Parameters<typeof giveClaimsDirectories>[2],
+): Promise<void> {
+  const { io } = session;
+  for (const { claim } of claims)
+    await annotate(session, claim, { [startedEmptyAnnotation]: new Date(io.nowMs()).toISOString() });
+  const id = `${emptyStartPrefix}${io.random.below(2 ** 30).toString(16)}`;
+  const choices = claims.map(({ claim, board }) => ({ claim, from: board, board: to, id }));
+  await giveClaimsDirectories(session, choices, options);
 }
 
 /** Waits until the board has given the volume the requested data. Throws `UsageError` if the board fails. */

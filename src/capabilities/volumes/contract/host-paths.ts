@@ -5,59 +5,13 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import { containersOf, isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { Volume } from "../../../api/kinds/volume.ts";
 import { claimsOfPod } from "../../../api/pod-claims.ts";
+import { asApplicationDataPath } from "../../../api/rules/volumes/data-path.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
-import { isWithin } from "../../../lib/is-within.ts";
 
 export interface BoardPath {
   readonly board: string;
   /** An absolute path without a trailing slash. */
   readonly path: string;
-}
-
-/** System directories. Neither they nor their subdirectories hold application data. */
-const systemTrees = [
-  "/dev",
-  "/proc",
-  "/sys",
-  "/run",
-  "/var/run",
-  "/var/lock",
-  "/tmp/.X11-unix",
-  "/bin",
-  "/sbin",
-  "/lib",
-  "/usr/bin",
-  "/usr/sbin",
-  "/usr/lib",
-  "/usr/src",
-  "/usr/share/zoneinfo",
-  "/boot",
-  "/etc/localtime",
-  "/etc/timezone",
-  "/etc/machine-id",
-  "/etc/hosts",
-  "/etc/hostname",
-  "/etc/resolv.conf",
-  "/etc/os-release",
-  "/etc/ssl/certs",
-  "/var/lib/dbus",
-  "/var/log/pods",
-  "/var/log/containers",
-  "/var/log/journal",
-  "/var/lib/bramble",
-  "/var/lib/kubelet",
-  "/var/lib/docker",
-  "/var/lib/containerd",
-  "/var/lib/containers",
-];
-/** Tools mount these directories to inspect the board. Directories below them may have data. */
-const systemDirectories = ["/", "/etc", "/usr", "/var", "/var/lib", "/var/log", "/tmp"];
-const specialTypes = ["Socket", "CharDevice", "BlockDevice"];
-
-/** Removes `.` and extra slashes from a path. Returns undefined if the path is relative or contains `..`. */
-export function normalizeAbsolutePath(path: string): string | undefined {
-  const names = path.split("/").filter((name) => name !== "" && name !== ".");
-  return path.startsWith("/") && !names.includes("..") ? `/${names.join("/")}` : undefined;
 }
 
 /** The path of a `hostPath` that can hold data, if a container of the pod may write to it. */
@@ -120,11 +74,4 @@ export function findPodsMountingPath(
   return pods
     .filter((pod) => pod.spec.nodeName === board && !isPodFinished(pod))
     .filter((pod) => hasClaim(pod) || pod.spec.volumes?.some(({ hostPath }) => isMatch(hostPath?.path)) === true);
-}
-
-/** Returns the normalized path, unless it belongs to the system. */
-export function asApplicationDataPath(text: string, type: string | undefined): string | undefined {
-  const path = normalizeAbsolutePath(text);
-  if (path === undefined || specialTypes.includes(type ?? "") || /\.sock(et)?$/.test(path)) return undefined;
-  return systemDirectories.includes(path) || systemTrees.some((tree) => isWithin(path, tree)) ? undefined : path;
 }

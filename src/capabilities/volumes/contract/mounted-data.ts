@@ -1,12 +1,13 @@
 /** Tells whether a pod's volume leads to given data, under whichever name the pod mounts it. Pure. */
+
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { Volume } from "../../../api/kinds/volume.ts";
 import { claimOfVolume } from "../../../api/pod-claims.ts";
+import { asApplicationDataPath } from "../../../api/rules/volumes/data-path.ts";
 import { formerFolderOfNamespace, formerFoldersRoot } from "../../../api/rules/volumes/former-folders.ts";
 import { namePerBoardClaim } from "../../../api/rules/volumes/per-board-claims.ts";
 import { isWithin } from "../../../lib/is-within.ts";
 import type { ClaimName } from "./claim-groups.ts";
-import { asApplicationDataPath } from "./host-paths.ts";
 import type { DataToPause } from "./volume-access.ts";
 
 export function leadsToData(pod: Pod, volume: Volume, data: readonly DataToPause[]): boolean {

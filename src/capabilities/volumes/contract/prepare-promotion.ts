@@ -118,6 +118,10 @@ export async function preparePromotion(
   await printSiblingClaims(session, own, along, left, to);
   for (const companion of companions.filter((one) => !along.includes(one)))
     io.err(describeCompanionLeft(companion, to));
+  if (own.known !== undefined && isBackupNewer(own.known, copy))
+    io.err(
+      `Warning: a backup of ${name} is newer than this copy (${shortDuration(own.known.backupAgeMs ?? 0)} old): \`bramble backup restore claim ${name} -n ${namespace} --to ${to} --force\`\n`,
+    );
   io.out(
     isDataBehind(claim) ? describeDataBehind(claim, board) : describePromotionLoss(own.known, copy, board, io.nowMs()),
   );
@@ -131,6 +135,10 @@ export async function preparePromotion(
       return describeResult(members, left, to);
     },
   };
+}
+
+export function isBackupNewer({ backupAgeMs }: ClaimOverview, { ageMs }: Copy): boolean {
+  return backupAgeMs !== undefined && ageMs !== undefined && backupAgeMs < ageMs;
 }
 
 async function isStandbyUnknown(session: RequestSession, volume: PersistentVolume): Promise<boolean> {

@@ -65,6 +65,8 @@ export interface DirectoryAccess {
   open(directory: string): Promise<boolean>;
   /** For a directory that is no volume's, all data in the trash counts as another namespace's. */
   spaceFor(directory: string): Promise<ArrivalSpace>;
+  /** Makes `moveToTrash` wait with this directory, until the result is disposed of. */
+  keepInPlace(directory: string): Disposable;
   /** Moves a directory to the trash. Does nothing if it is gone. */
   moveToTrash(path: string, reason: TrashReason): Promise<void>;
   /** Lists the directories that have gone from `parent` to the trash, the newest first. */

@@ -62,7 +62,19 @@ export interface ApplicationRecoveries<Session extends RequestSession> {
   /** Carries out `bramble volume trash restore app/NAME`. */
   restoreApplication(session: Session, name: string, flags: ApplicationRestoreFlags): Promise<void>;
   /** Carries out `bramble volume promote --board`. */
-  recoverBoard(session: Session, board: string, flags: { readonly to?: string; readonly yes: boolean }): Promise<void>;
+  recoverBoard(session: Session, board: string, flags: RecoveryFlags): Promise<void>;
+}
+
+export interface RecoveryChoice {
+  readonly to?: string | undefined;
+  /** Limits the recovery to the application of this claim. */
+  readonly only?: ClaimName;
+}
+
+export interface RecoveryFlags extends RecoveryChoice {
+  readonly yes: boolean;
+  /** Starts applications without any copy or backup empty, without a question. */
+  readonly startEmpty?: boolean;
 }
 
 export interface ApplicationRestoreFlags {

@@ -21,11 +21,18 @@ let starts: string[];
 
 const listPods = async () => (await fleet.client.list(podResource)).items;
 
-function workload(name: string, { kind = "Deployment", source = claim as object, readOnly = false } = {}): object {
+function workload(
+  name: string,
+  { kind = "Deployment", source = claim as object, readOnly = false, args = ["db"], strategy = {}, image = "db" } = {},
+): object {
   const labels = { app: name };
-  const containers = [{ name: "main", image: "db", volumeMounts: [{ name: "data", mountPath: "/data", readOnly }] }];
+  const containers = [{ name: "main", image, args, volumeMounts: [{ name: "data", mountPath: "/data", readOnly }] }];
   const template = { metadata: { labels }, spec: { containers, volumes: [{ name: "data", ...source }] } };
-  const spec = { selector: { matchLabels: labels }, template, ...(kind === "StatefulSet" && { serviceName: name }) };
+  const spec = {
+    selector: { matchLabels: labels },
+    template,
+    ...(kind === "StatefulSet" ? { serviceName: name } : { strategy }),
+  };
   return { apiVersion: "apps/v1", kind, metadata: { name, labels: { part: "shop" } }, spec };
 }
 
@@ -73,10 +80,10 @@ it.each([
   ["Deployment", "the claim data", claim],
   ["StatefulSet", "the claim data", claim],
   ["Deployment", "the host path /srv/db", { hostPath: { path: "/srv/db" } }],
-])("a new %s on %s waits for the writer that is pruned some seconds later", async (kind, data, source) => {
+])("a new %s on %s waits for the writer that is pruned a minute later", async (kind, data, source) => {
   await startFirst(source);
   await apply(workload("postgres", { kind, source }));
-  await fleet.pass(4_000);
+  await fleet.pass(60_000);
   const waiting = (await listPods()).find(({ spec }) => spec.nodeName === undefined);
   expect(findCondition(waiting?.status.conditions, "PodScheduled")?.message).toMatch(`writes to ${data}`);
   await fleet.changeLeader();
@@ -101,7 +108,7 @@ it("a workload that is deleted and created again at once waits for its earlier p
 
 it("a workload that joins a writer which stays runs beside it, and its later pods do not wait", async () => {
   await startFirst();
-  await apply(workload("worker"));
+  await apply(workload("worker", { args: ["worker"] }));
   await waitUntilRunning("db", "worker");
   for (const pod of await listPods()) await fleet.client.remove(podResource, pod, {});
   await fleet.pass(3_000);
@@ -114,3 +121,33 @@ it("a workload that only reads does not wait", async () => {
   await fleet.pass(3_000);
   expect(starts).toEqual(["db", "db,reader"]);
 });
+
+it("a twin with another tag and other options waits, until its author allows two writers", async () => {
+  await startFirst();
+  const twin = { image: "db:2", args: ["db", "--fast"] };
+  await apply(workload("twin", twin));
+  await fleet.pass(60_000);
+  expect(starts).toEqual(["db"]);
+  await apply(workload("twin", { ...twin, strategy: { rollingUpdate: { maxSurge: 1 } } }));
+  await waitUntilRunning("db", "twin");
+});
+
+it.each([
+  ["no strategy", {}, claim, "db"],
+  ["a host path", {}, { hostPath: { path: "/srv/db" } }, "db"],
+  ["an export's defaults", { rollingUpdate: { maxSurge: "25%", maxUnavailable: "25%" } }, claim, "db"],
+  ["a surge that its author asked for", { rollingUpdate: { maxSurge: 1 } }, claim, "db,db"],
+  ["a read-only claim", {}, { persistentVolumeClaim: { claimName: "data", readOnly: true } }, "db,db"],
+  ["a ReadWriteMany claim", {}, { persistentVolumeClaim: { claimName: "shared" } }, "db,db"],
+])(
+  "at the update of a single replica with %s, the old pod ends first unless two writers are allowed",
+  async (_, strategy, source, expected) => {
+    const spec = { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Mi" } } };
+    await apply({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "shared" }, spec });
+    await apply(workload("db", { source, strategy }));
+    await waitUntilRunning("db");
+    await apply(workload("db", { source, strategy, args: ["db", "--fast"] }));
+    await fleet.until("the new pod starts", async () => starts.length === 2);
+    expect(starts).toEqual(["db", expected]);
+  },
+);

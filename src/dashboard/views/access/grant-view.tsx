@@ -1,8 +1,5 @@
 /** Gives a person access, as `bramble access grant` does, and then shows a sign-in link to hand over. */
 import { useSignal } from "@preact/signals";
-import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
 import { dnsLabel } from "../../../api/validation/names.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { accessGrants, buildGrant, listGrantBindings, listGrants } from "../../../protocol/access/account-grants.ts";
@@ -12,7 +9,7 @@ import { administerFleet } from "../../link/administer-fleet.ts";
 import type { KubeApi } from "../../link/kube-api.ts";
 import type { PlannedChange } from "../../link/planned-change.ts";
 import { ChangeForm } from "../../parts/form/change-form.tsx";
-import { CheckField, SelectField, TextField } from "../../parts/form/fields.tsx";
+import { SelectField, TextField } from "../../parts/form/fields.tsx";
 import { useDraft } from "../../parts/form/use-draft.ts";
 import { Page } from "../../parts/page.tsx";
 import { useAnswer } from "../../parts/use-answer.tsx";
@@ -23,26 +20,22 @@ interface GrantFields {
   readonly role: "view" | "edit" | "admin";
   /** Empty for the whole fleet. */
   readonly namespace: string;
-  readonly refusesPrivileged: boolean;
 }
 
-const initial: GrantFields = { name: "", role: "view", namespace: "", refusesPrivileged: false };
+const initial: GrantFields = { name: "", role: "view", namespace: "" };
 const roles = [
   { value: "view", words: "Look", hint: "See applications and their logs, but no Secrets." },
   { value: "edit", words: "Change", hint: "Also deploy, edit and delete applications, and read Secrets." },
   { value: "admin", words: "Administer", hint: "Also change who has which role." },
 ] as const;
-const enforceLabel = "pod-security.kubernetes.io/enforce";
 
 export function GrantView() {
-  const draft = useDraft("grant", initial, ["name", "role", "namespace", "refusesPrivileged"]);
+  const draft = useDraft("grant", initial, ["name", "role", "namespace"]);
   const invitee = useSignal<Invitee | undefined>(undefined);
   const namespaces = useAnswer((api) => api.listNamespaces(), "").value ?? [];
-  const { role, namespace, refusesPrivileged } = draft.value;
+  const { role, namespace } = draft.value;
   const name = draft.value.name.trim();
-  const level = useAnswer((api) => readSecurityLevel(api, namespace), namespace).value;
-  const canBecomeRoot = role !== "view" && namespace !== "" && level === "privileged";
-  const fields = { name, role, namespace, refusesPrivileged: refusesPrivileged && canBecomeRoot };
+  const fields = { name, role, namespace };
   const places = [
     { value: "", words: "Everywhere" },
     ...namespaces.map((value) => ({ value, words: `Only in the namespace ${value}` })),
@@ -58,7 +51,6 @@ export function GrantView() {
             needs={[administerFleet]}
             draft={draft}
             plan={(api) => planGrant(api, fields)}
-            planKey={String(canBecomeRoot)}
             done={`${name} has access now.`}
             then={() => (invitee.value = { name, namespace: namespace || undefined })}
           >
@@ -85,14 +77,6 @@ export function GrantView() {
               onChange={(value) => draft.set({ namespace: value })}
             />
             {role !== "view" && namespace !== "" && <WiderRightsWarning namespace={namespace} />}
-            {canBecomeRoot && (
-              <CheckField
-                label={`Refuse privileged pods in ${namespace}`}
-                hint="Without this, the person can become root on every board. With it, new pods there can use neither host paths nor the host's network."
-                value={refusesPrivileged}
-                onChange={(value) => draft.set({ refusesPrivileged: value })}
-              />
-            )}
           </ChangeForm>
         </section>
       )}
@@ -116,17 +100,8 @@ function describeFleetWideRole(role: GrantFields["role"]): string {
     : "This includes boards and the fleet's problems.";
 }
 
-/** Reads the Pod Security level that the namespace enforces; undefined if there is no such namespace. */
-async function readSecurityLevel(api: KubeApi, namespace: string): Promise<string | undefined> {
-  if (namespace === "") return undefined;
-  const path = apiPath({ resource: "namespaces", name: namespace });
-  const reply = await api.request({ method: "GET", path }).catch(ignoreStatus(httpStatus.notFound));
-  const schema = z.object({ metadata: z.object({ labels: z.record(z.string(), z.string()).default({}) }) });
-  return reply && (schema.parse(reply.body).metadata.labels[enforceLabel] ?? "privileged");
-}
-
 async function planGrant(api: KubeApi, fields: GrantFields): Promise<readonly PlannedChange[]> {
-  const { name, role, refusesPrivileged } = fields;
+  const { name, role } = fields;
   const namespace = fields.namespace || undefined;
   if (name === "") throw new UsageError("Enter the person's name.");
   if (dnsLabel(name) !== undefined) throw new UsageError(`The name “${name}” is not valid: ${dnsLabel(name)}.`);
@@ -145,7 +120,6 @@ async function planGrant(api: KubeApi, fields: GrantFields): Promise<readonly Pl
     const target = { apiVersion: rbacVersion, kind, namespace: metadata.namespace, name: metadata.name };
     changes.push({ type: "delete", target });
   }
-  if (refusesPrivileged) changes.push(planBaselineLevel(fields.namespace));
   // The preview would refuse a binding with the name of one that is still there.
   const isNameTaken = leftovers.some(({ metadata }) => metadata.name === grant.binding.metadata.name);
   const { name: bindingName, ...rest } = grant.binding.metadata;
@@ -155,15 +129,4 @@ async function planGrant(api: KubeApi, fields: GrantFields): Promise<readonly Pl
     { type: "create", object: { ...grant.binding, metadata } },
     { type: "create", object: grant.account },
   ];
-}
-
-function planBaselineLevel(namespace: string): PlannedChange {
-  return {
-    type: "update",
-    target: { apiVersion: "v1", kind: "Namespace", name: namespace },
-    change: ({ metadata, ...rest }) => ({
-      ...rest,
-      metadata: { ...metadata, labels: { ...metadata.labels, [enforceLabel]: "baseline" } },
-    }),
-  };
 }

@@ -4,7 +4,7 @@ import { buffer } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
 import { partContext } from "../../../../test/support/lib/part-context.ts";
 import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import { Ipv6Relay } from "./ipv6-relay.ts";
+import { admitLanOf, Ipv6Relay } from "./ipv6-relay.ts";
 
 /** A loopback address in IPv6's form, which also exists where IPv6 is switched off. */
 const host = "::ffff:127.0.0.2";
@@ -42,4 +42,9 @@ it("resets a client whom nobody answers, and releases a port that is no longer p
   await expect(buffer(dial())).rejects.toThrow("ECONNRESET");
   relay.setPorts([]);
   await expect(buffer(dial())).rejects.toThrow("ECONNREFUSED");
+});
+
+it("admits the LAN and private VPNs, but not the internet", () => {
+  const clients = ["2001:db8:1:2::9", "fe80::1%eth0", "fd7a:115c:a1e0::1", "2001:db8:1:3::9", "2606:4700::1", ""];
+  expect(clients.filter(admitLanOf("2001:db8:1:2::1"))).toEqual(clients.slice(0, 3));
 });

@@ -1,14 +1,17 @@
 /**
  * Answers at the board's IPv6 addresses, and relays to the same port of its IPv4 address, as Docker's proxy does. It
  * listens on each address separately, so that an answer over UDP comes from the address that the client has asked.
+ * No router's NAT hides these addresses, so a port takes only clients of the LAN, unless it is public.
  */
+
 import { createSocket, type Socket as DatagramSocket, type RemoteInfo } from "node:dgram";
 import { once } from "node:events";
-import { connect, createServer, type Socket } from "node:net";
+import { BlockList, connect, createServer, type Socket } from "node:net";
 import { networkInterfaces } from "node:os";
 import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { localNetworks } from "../../../lib/private-networks.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import type { BoardPort } from "../../../network/services/port-claims.ts";
 
@@ -73,7 +76,7 @@ export class Ipv6Relay {
     const hosts = listAddresses();
     const wanted = new Map<string, BoardPort & { readonly host: string }>(
       this.#ports.flatMap((port) =>
-        hosts.map((host) => [`${host} ${port.port}/${port.protocol}`, { ...port, host }] as const),
+        hosts.map((host) => [`${host} ${port.port}/${port.protocol} ${port.isPublic}`, { ...port, host }] as const),
       ),
     );
     for (const [key, listener] of this.#listeners) {
@@ -82,12 +85,13 @@ export class Ipv6Relay {
       this.#listeners.delete(key);
     }
     for (const [key, { usedMs }] of this.#flows) if (clock.monotonicMs() - usedMs > flowIdleMs) this.#endFlow(key);
-    for (const [key, { protocol, host, port }] of wanted) {
+    for (const [key, { protocol, host, port, isPublic }] of wanted) {
       if (this.#listeners.has(key)) continue;
+      const admits = isPublic ? () => true : admitLanOf(host);
       try {
         this.#listeners.set(
           key,
-          await (protocol === "TCP" ? this.#listenTcp(host, port) : this.#listenUdp(host, port)),
+          await (protocol === "TCP" ? this.#listenTcp(host, port, admits) : this.#listenUdp(host, port, admits)),
         );
       } catch (error) {
         if (!(error instanceof Error && "code" in error && passingErrors.includes(error.code))) throw error;
@@ -96,9 +100,10 @@ export class Ipv6Relay {
     return this.#ports.length + this.#flows.size === 0 ? {} : { againMs: msUntilNextInterval(clock, checkMs) };
   }
 
-  async #listenTcp(host: string, port: number): Promise<{ close(): void }> {
+  async #listenTcp(host: string, port: number, admits: Admits): Promise<{ close(): void }> {
     const settings = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs };
     const server = createServer(settings, (client) => {
+      if (!admits(client.remoteAddress ?? "")) return void client.resetAndDestroy();
       if (this.#clients.size >= connectionsMax) return void client.destroy();
       this.#clients.add(client);
       const pod = connect({ ...settings, host: this.#options.address, port });
@@ -117,7 +122,7 @@ export class Ipv6Relay {
     return server.on("error", () => {});
   }
 
-  async #listenUdp(host: string, port: number): Promise<{ close(): void }> {
+  async #listenUdp(host: string, port: number, admits: Admits): Promise<{ close(): void }> {
     const listener = createSocket("udp6");
     try {
       await once(listener.bind({ address: host, port, exclusive: true }), "listening");
@@ -128,6 +133,7 @@ export class Ipv6Relay {
     const prefix = `${host} ${port} `;
     listener.on("error", () => {});
     listener.on("message", (message, client) => {
+      if (!admits(client.address)) return;
       const key = `${prefix}${client.address} ${client.port}`;
       const flow = this.#flows.get(key) ?? this.#openFlow(key, listener, client, port);
       this.#markUsed(key, flow);
@@ -164,6 +170,18 @@ export class Ipv6Relay {
     this.#flows.get(key)?.socket.close();
     this.#flows.delete(key);
   }
+}
+
+type Admits = (client: string) => boolean;
+
+/** Admits private addresses, and those in the same /64 as the board's address `host`. */
+export function admitLanOf(host: string): Admits {
+  const withoutZone = (address: string) => address.replace(/%.*/, "");
+  const lan = new BlockList();
+  lan.addSubnet(withoutZone(host), 64, "ipv6");
+  for (const [base = "", bits] of localNetworks.map((network) => network.split("/")))
+    lan.addSubnet(base, Number(bits), base.includes(":") ? "ipv6" : "ipv4");
+  return (client) => lan.check(withoutZone(client), "ipv6");
 }
 
 /** The board's IPv6 addresses without loopback. Link-local ones count only on the interface with `ipv4Address`. */

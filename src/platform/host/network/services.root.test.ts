@@ -159,6 +159,21 @@ describe("a Service", () => {
     for (const board of [1, 2]) await boardAt(board).run(["ip", "address", "flush", "to", "10.98.0.0/24"]);
   });
 
+  it("keeps a Compose port off the public address of a board that does not run it, unless the file asks for that", async () => {
+    for (const board of [1, 2])
+      await boardAt(board).run(["ip", "address", "add", `203.0.113.${board}/24`, "dev", "eth0"]);
+    const askModem = () => ask(boardAt(2).run, { at: "203.0.113.1:80", times: 1 });
+    const balancer = { loadBalancerIPs: ["10.99.0.1"], isAtAllAddresses: true };
+    const elsewhere = { ...balancer, endpoints: [onC].flatMap((each) => each ?? []) };
+    await serve({ ...elsewhere, sourceRanges: ["0.0.0.0/0"] });
+    await expect.poll(askModem, { timeout: timeoutMs }).toEqual(["c 10.42.1.1"]);
+    await serve(elsewhere);
+    await heard(boardAt(2).run, { at: "203.0.113.1:80" }, ["ECONNREFUSED"]);
+    await serve({ ...balancer, endpoints: [onA].flatMap((each) => each ?? []) });
+    await heard(boardAt(2).run, { at: "203.0.113.1:80" }, ["a 203.0.113.2"]);
+    for (const board of [1, 2]) await boardAt(board).run(["ip", "address", "flush", "to", "203.0.113.0/24"]);
+  });
+
   it("keeps a client with its endpoint until that is gone", async () => {
     await serve({ affinitySeconds: 60 });
     const [first = "", ...others] = new Set(await ask(podOf("b"), { at: "10.43.0.20:80", times: 20 }));

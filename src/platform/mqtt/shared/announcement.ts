@@ -14,6 +14,8 @@ const voterSchema = z.object({
   start: z.string().max(64),
   /** Whether the voter already accepts boards. */
   servesBoards: z.boolean(),
+  /** The tags of the keys that the fleet refuses. The broker knows only names, which a replaced card shares with its successor. */
+  removedKeys: z.array(z.string()).optional(),
 });
 type VoterAnnouncement = z.infer<typeof voterSchema>;
 
@@ -48,6 +50,11 @@ export function readVoter(
   const identity = identityOf(certificate.toLegacyObject());
   if (identity?.voterId === undefined || identity.node !== node) return undefined;
   return { id: identity.voterId, node, ...rest };
+}
+
+/** Shortens the SHA-256 of a key for an announcement. */
+export function toKeyTag(keySha256: string): string {
+  return keySha256.slice(0, 16);
 }
 
 /** Reads the id of the home voter from a board's announcement. */

@@ -8,7 +8,7 @@ import { boardBackoff, homeAnswerMsMax, homeGatherMs } from "../link-limits.ts";
 import { BoardPacking } from "../packed-payload.ts";
 import { type LinkContext, ReconnectingLink } from "../reconnecting-link.ts";
 import { streamKind, telemetryKind } from "../topics.ts";
-import { encodeAnnouncement, type PresentVoter } from "./announcement.ts";
+import { encodeAnnouncement, type PresentVoter, toKeyTag } from "./announcement.ts";
 import { PresentVoters } from "./present-voters.ts";
 import { announcementTopic, boardFilters, parseSharedTopic, sharedNodeTopic } from "./shared-topics.ts";
 
@@ -20,6 +20,8 @@ export interface SharedAgentLinkOptions extends LinkContext {
   readonly fleetCaPem: string;
   /** A random part of the client id. A client that could guess the id could take over the connection. */
   readonly start: string;
+  /** The SHA-256 of this board's key. */
+  readonly keySha256: string;
   /** The address of this board's own broker if the board is a voter. It is preferred. */
   readonly ownVoter?: string;
   /** The MQTT keep-alive interval; set to a longer one for a metered link. */
@@ -115,6 +117,10 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
 
   close(): void {
     this.#link.publishRetained(this.#hereTopic, gone);
+    this.#disconnect();
+  }
+
+  #disconnect(): void {
     this.#cancelChoice?.();
     this.#cancelWait();
     this.#link.close();
@@ -125,7 +131,9 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
     const topic = parseSharedTopic(fleet, name);
     if (topic?.plane === "here" && topic.part === "voter") {
       this.#voters.recordAnnouncement(topic.node, payload);
-      this.#recheckHomeVoter();
+      if (this.#voters.findVoter(topic.node)?.removedKeys?.includes(toKeyTag(this.#options.keySha256)))
+        this.#withdraw();
+      else this.#recheckHomeVoter();
     }
     if (topic?.plane !== "node" || isRetained || topic.direction !== "down") return;
     if (topic.to !== node || topic.from !== this.#home?.node) return;
@@ -136,6 +144,13 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
     this.#cancelWait();
     const message = this.#packing.unpack(kind, payload);
     for (const handler of this.#messageHandlers) handler(kind, message);
+  }
+
+  /** Ends the link of a removed board. The announcement under its name may be its successor's, unless it has made one. */
+  #withdraw(): void {
+    this.#options.logger.error("this board was removed from the fleet, or replaced by another, so it stays offline");
+    if (this.#home === undefined) this.#disconnect();
+    else this.close();
   }
 
   /** Leaves the home voter if it is gone or has restarted, and looks for another one if there is none. */

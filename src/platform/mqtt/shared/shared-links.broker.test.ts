@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { eventually } from "../../../../test/support/lib/eventually.ts";
 import type { RigVoter } from "../../../../test/support/platform/mqtt/links-conformance.ts";
 import { SharedRig } from "../../../../test/support/platform/mqtt/links-rigs.ts";
+import { recordOf } from "../../../apiserver/joining/board-record.ts";
 import type { TlsCredentials } from "../tls-credentials.ts";
 import { askBrokerLimit } from "./broker-limit.ts";
 import { announcementTopic, sharedNodeTopic, sharedVoterTopic } from "./shared-topics.ts";
@@ -104,6 +105,27 @@ describe("on a shared broker", () => {
     await eventually("the slice came", () => told.includes("slice secret"));
     expect(told).toEqual(["slice secret"]);
     expect(spy.heard.filter((each) => !each.includes("/here/"))).toEqual([]);
+  });
+
+  it("a replaced card leaves by itself, and its successor stays connected", async () => {
+    const open = await openRig();
+    const card = await open.fleet.board("b3");
+    open.removedKeys.push(recordOf(card.certificatePem).publicKeySha256);
+    const one = await open.voter("b1");
+    const heard: string[] = [];
+    one.boards.onMessage((_node, _kind, payload) => heard.push(text(payload)));
+    one.boards.onPresence((_node, connected) => heard.push(connected ? "here" : "gone"));
+    const start = async (node: string, word: string, credentials?: TlsCredentials) => {
+      const board = await open.agent(node, undefined, credentials);
+      board.onConnection((connected) => connected && void board.send("hello", bytes(word)).catch(lost));
+      board.setVoters([one.member.address]);
+    };
+    await start("b3", "successor");
+    await eventually("the successor is heard", () => heard.includes("successor"));
+    await start("b3", "replaced", card);
+    await start("b4", "later");
+    await eventually("a board that started later is heard", () => heard.includes("later"));
+    expect(heard.filter((each) => each !== "here")).toEqual(["successor", "later"]);
   });
 
   it("what was retained for consensus is never heard", async () => {

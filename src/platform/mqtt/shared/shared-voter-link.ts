@@ -5,7 +5,7 @@ import { nodeOfVoter } from "../../../lib/voter-id.ts";
 import type { VoterChannel, VoterId, VoterTransport } from "../../../replication/ports.ts";
 import { boardsReturnMs, voterBackoff } from "../link-limits.ts";
 import { type LinkContext, ReconnectingLink } from "../reconnecting-link.ts";
-import { encodeAnnouncement, readHome } from "./announcement.ts";
+import { encodeAnnouncement, readHome, toKeyTag } from "./announcement.ts";
 import { PresentVoters } from "./present-voters.ts";
 import { SharedBoards } from "./shared-boards.ts";
 import {
@@ -26,6 +26,8 @@ export interface SharedVoterLinkOptions extends LinkContext {
   readonly fleetCaPem: string;
   /** A random part of the client id, new at each start. A client that guessed it could take over the connection. */
   readonly start: string;
+  /** The SHA-256 of the key of each removed board. Call `reannounce` when they change. */
+  readonly removedKeys: () => readonly string[];
 }
 
 const gone = new Uint8Array(0);
@@ -105,7 +107,7 @@ export class SharedVoterLink implements VoterTransport {
     this.#announce();
   }
 
-  /** Announces this voter again, with its renewed certificate. */
+  /** Announces this voter again, with its renewed certificate or further removed keys. */
   reannounce(): void {
     this.#announce();
   }
@@ -134,6 +136,7 @@ export class SharedVoterLink implements VoterTransport {
       address,
       start,
       servesBoards: this.#servesBoards,
+      removedKeys: this.#options.removedKeys().map(toKeyTag),
     };
     this.#link.publishRetained(this.#hereTopic, encodeAnnouncement(announcement));
   }

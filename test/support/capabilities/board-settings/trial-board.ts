@@ -174,7 +174,7 @@ export class TrialBoard {
       undo: (...given) => this.#step(() => setter.undo(...given)),
     });
     return {
-      timeZone: inSteps(timeZoneSetter(system)),
+      timeZone: inSteps(timeZoneSetter(system, {})),
       timeServers: inSteps(timeServersSetter(system)),
       sshKeys: inSteps(sshKeysSetter(system)),
       wifi: {

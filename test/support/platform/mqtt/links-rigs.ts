@@ -1,4 +1,5 @@
 /** Voters and boards on loopback: each voter with its own broker, or all of them at one Mosquitto. */
+import { recordOf } from "../../../../src/apiserver/joining/board-record.ts";
 import { silentLogger } from "../../../../src/lib/logger.ts";
 import { seededRandom } from "../../../../src/lib/random.ts";
 import { systemClock } from "../../../../src/platform/host/system-clock.ts";
@@ -53,6 +54,8 @@ export class SharedRig implements LinksRig {
   readonly mosquitto: Mosquitto;
   readonly fleet: TestFleet;
   #starts = 0;
+  /** The voters that start later announce these. */
+  readonly removedKeys: string[] = [];
 
   static async open(): Promise<SharedRig> {
     const fleet = await TestFleet.create();
@@ -74,10 +77,11 @@ export class SharedRig implements LinksRig {
     return this.#start(voter);
   }
 
-  async agent(node: string, own?: RigVoter): Promise<ClosableAgentLink> {
-    const credentials = own?.voter.credentials ?? (await this.fleet.board(node));
+  async agent(node: string, own?: RigVoter, card?: TlsCredentials): Promise<ClosableAgentLink> {
+    const credentials = card ?? own?.voter.credentials ?? (await this.fleet.board(node));
     const ownVoter = own === undefined ? {} : { ownVoter: own.member.address };
-    const link = new SharedAgentLink({ node, ...ownVoter, ...this.#environment(credentials) });
+    const keySha256 = recordOf(credentials.certificatePem).publicKeySha256;
+    const link = new SharedAgentLink({ node, keySha256, ...ownVoter, ...this.#environment(credentials) });
     this.fleet.atEnd(() => link.close());
     return link;
   }
@@ -89,7 +93,12 @@ export class SharedRig implements LinksRig {
   async #start(voter: TestVoter): Promise<RigVoter> {
     const { id, node, credentials } = voter;
     const member = { id, node, address: `${node}.${address}:8883`, role: "voter" } as const;
-    const transport = new SharedVoterLink({ self: id, address: member.address, ...this.#environment(credentials) });
+    const transport = new SharedVoterLink({
+      self: id,
+      removedKeys: () => this.removedKeys,
+      address: member.address,
+      ...this.#environment(credentials),
+    });
     transport.serveBoards();
     this.fleet.atEnd(() => transport.close());
     return { voter, member, transport, boards: transport.boards, stop: async () => transport.close() };

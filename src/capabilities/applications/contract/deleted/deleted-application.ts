@@ -40,12 +40,18 @@ const deletedApplicationSchema = z.object({
   /** Its workloads, its claims and all that they use, with their former uids. */
   objects: z.array(plainObjectSchema),
   volumes: z.array(formerVolumeSchema),
+  /** Further objects, each with the path of its collection. They return only if the namespace was deleted. */
+  neighbours: z.array(z.object({ path: z.string(), object: plainObjectSchema })).optional(),
+  /** True once a restore has seen that the namespace was deleted. */
+  hasLostHome: z.boolean().optional(),
   /** True if only the claims had space in the record. */
   isTooLarge: z.boolean().optional(),
   /** When a restore has last begun. One that ends well removes the record. */
   restoreBeganMs: z.number().optional(),
 });
 export type DeletedApplication = z.infer<typeof deletedApplicationSchema>;
+
+export type Neighbour = NonNullable<DeletedApplication["neighbours"]>[number];
 
 export interface StoredRecord {
   readonly id: string;

@@ -7,15 +7,16 @@ import { isPlainObject } from "../../../../api/meta/schema.ts";
 import { findObject, formatPlainName, mergePatch } from "../../../../api/requests/plain-objects.ts";
 import { recreateObject } from "../../../../api/requests/recreate-object.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { applyOrderOf } from "../../../../api/rules/manifests/plan-prune.ts";
+import { applyOrderOf, makesPods } from "../../../../api/rules/manifests/plan-prune.ts";
 import type { RequestSession } from "../../../../api/typed-requests.ts";
 import { withinNamespaceQuery } from "../../../../api/within-namespace.ts";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
+import { limitsPods } from "../../../backups/contract/restorable-objects.ts";
 import { hasSameFiles, keptFilesManager, patchPreviousFiles } from "../../../compose/contract/kept-history.ts";
 import { findTrust, readTrust, recordTrust } from "../../../compose/contract/trusted-files.ts";
 import { isClaimObject } from "../../../compose/contract/workload-data.ts";
-import { type DeletedApplication, findFile, isWorkload } from "./deleted-application.ts";
+import { type DeletedApplication, findFile } from "./deleted-application.ts";
 
 /** Returns the Secret with the project's present files, if the project was applied again with other ones. */
 export async function findOtherFiles(
@@ -56,15 +57,18 @@ export async function recreateObjects(
 ): Promise<void> {
   const { name, type, objects, home } = deleted;
   // A project's services wait for its Jobs. Any other Job has done its work, and must not do it twice.
-  const wanted = objects.filter((object) => !isClaimObject(object) && (object.kind !== "Job" || type === "compose"));
+  const own = objects.filter((object) => !isClaimObject(object) && (object.kind !== "Job" || type === "compose"));
+  const paths = new Map(deleted.hasLostHome ? deleted.neighbours?.map(({ object, path }) => [object, path]) : []);
+  const wanted = [...own, ...paths.keys()];
   const failed: PlainObject[] = [];
   for (const object of wanted.sort((one, other) => applyOrderOf(one) - applyOrderOf(other))) {
-    if (isWorkload(object) && failed.some((each) => !isWorkload(each) && !isEntrance(each))) break;
+    if (makesPods(object) && failed.some((each) => (own.includes(each) ? isNeededFirst(each) : limitsPods(each))))
+      break;
     // Another namespace may have got the host meanwhile, and a user of this one may have written the Ingress.
     const isLimited = object.kind === "Ingress" && !force;
     const query = isLimited ? withinNamespaceQuery : {};
     try {
-      if (!(await createIfMissing(session, object, query)) || object !== findFile(deleted)) continue;
+      if (!(await createIfMissing(session, object, query, paths.get(object))) || object !== findFile(deleted)) continue;
       const created = await findObject(session.request, pathOfObject(object));
       // Files that a user of the namespace may have written stay untrusted.
       if (created !== undefined && sameJson(created["data"], object["data"]))
@@ -82,8 +86,8 @@ export async function recreateObjects(
     );
 }
 
-function isEntrance({ kind }: PlainObject): boolean {
-  return kind === "Service" || kind === "Ingress";
+function isNeededFirst(object: PlainObject): boolean {
+  return !makesPods(object) && object.kind !== "Service" && object.kind !== "Ingress";
 }
 
 /** Returns whether it has created the object. */
@@ -91,11 +95,14 @@ export async function createIfMissing(
   session: RequestSession,
   object: PlainObject,
   query: Readonly<Record<string, string>> = {},
+  collection?: string,
 ): Promise<boolean> {
-  const present = await findObject(session.request, pathOfObject(object));
+  const path =
+    collection === undefined ? pathOfObject(object) : `${collection}/${encodeURIComponent(object.metadata.name ?? "")}`;
+  const present = await findObject(session.request, path);
   if (present?.metadata.deletionTimestamp !== undefined) throw new UsageError("it is still being deleted");
   if (present !== undefined) return false;
-  await recreateObject(session.request, withoutAllocations(object), query);
+  await recreateObject(session.request, withoutAllocations(object), query, collection);
   session.io.out(`${formatPlainName(object)} created\n`);
   return true;
 }
@@ -109,6 +116,7 @@ function withoutAllocations(object: PlainObject): PlainObject {
   const { kind, metadata, spec } = object;
   if (kind === "Service" && isPlainObject(spec) && spec["clusterIP"] !== "None")
     return { ...object, spec: { ...spec, clusterIP: undefined, clusterIPs: undefined } };
+  if (kind === "Pod" && isPlainObject(spec)) return { ...object, spec: { ...spec, nodeName: undefined } };
   const job = kind === "Job" ? jobSpecSchema.safeParse(spec).data : undefined;
   if (job === undefined) return object;
   const withoutUid = (labels: Record<string, string> = {}) =>

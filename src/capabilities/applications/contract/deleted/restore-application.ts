@@ -16,9 +16,11 @@ import { orderFromDirectory, waitForOrderedVolumes } from "../../../volumes/cont
 import { formatRestoreCommand } from "../../../volumes/contract/restore-command.ts";
 import { prepareReturn } from "../../../volumes/contract/return-directories.ts";
 import { isBoundAnnotation } from "../../../volumes/contract/volume-origin.ts";
+import { deleteApplication, planDeletion } from "../deletion.ts";
 import { readFleetBackups } from "../fleet-backups.ts";
 import { listStolenValues } from "../stolen-values.ts";
 import { buildRecordData, type DeletedApplication, type StoredRecord } from "./deleted-application.ts";
+import { findSuccessor } from "./find-successor.ts";
 import { type LocatedClaim, locateData } from "./locate-data.ts";
 import { createIfMissing, findOtherFiles, keepAsPreviousFiles, recreateObjects } from "./recreate-objects.ts";
 
@@ -70,13 +72,20 @@ export async function prepareApplicationRestore(
     questions.push(
       `${name} was applied again, and has new data in ${replaced.join(", ")}. Its pods stop, and that data goes to the trash.`,
     );
+  const successor = deleted.isTooLarge ? undefined : await findSuccessor(session, deleted, claims);
+  const removal = successor && { ...(await planDeletion(session, successor)), namespace: undefined };
+  if (removal !== undefined)
+    questions.push(
+      `${name} was made anew, with other volumes. The deleted ${name} takes its place, with its own settings and data. The new volumes stay, unused.`,
+    );
   if (presentHome !== undefined && presentHome.metadata.uid !== home.metadata.uid)
     questions.push(
-      `The namespace ${namespace} was created again. Its present users get the data and Secrets of ${name}.`,
+      `The namespace ${namespace} was created again. Its present users get the data and Secrets of ${name}, and its former objects and roles return.`,
     );
   const run = async () => {
     // The data leaves the trash first. After a failure, only the record has the rest.
-    const begun = { ...deleted, restoreBeganMs: session.io.nowMs() };
+    const hasLostHome = deleted.hasLostHome === true || presentHome?.metadata.uid !== home.metadata.uid;
+    const begun = { ...deleted, hasLostHome, restoreBeganMs: session.io.nowMs() };
     await writeRecord(session, secret, begun);
     if (await createIfMissing(session, home)) await noteNewNamespace(session, secret, begun);
     for (const claim of claims) await createClaimWithoutTrash(session, claim);
@@ -84,7 +93,8 @@ export async function prepareApplicationRestore(
     for (const { name, present, directory } of own)
       ordered.push(await orderFromDirectory(session, { namespace, name }, present, directory));
     await returning.run();
-    const result = await restoreObjects(session, deleted, options);
+    if (removal !== undefined) await deleteApplication(session, removal, "keep");
+    const result = await restoreObjects(session, begun, options);
     // With the record, a second run brings the data of a board that has returned meanwhile.
     if (lacking.length === 0) await deleteObject(session.request, secret);
     const late = await waitForOrderedVolumes(session, ordered);
@@ -118,12 +128,10 @@ async function restoreObjects(
   { force }: RestoreOptions,
 ): Promise<string | undefined> {
   const { name, namespace } = deleted;
-  if (deleted.isTooLarge === true) return `The objects of ${name} were too large to keep: apply its files.`;
   const otherFiles = await findOtherFiles(session, deleted);
-  if (otherFiles === undefined) {
-    await recreateObjects(session, deleted, force);
-    return undefined;
-  }
+  await recreateObjects(session, otherFiles === undefined ? deleted : { ...deleted, objects: [] }, force);
+  if (deleted.isTooLarge === true) return `The objects of ${name} were too large to keep: apply its files.`;
+  if (otherFiles === undefined) return undefined;
   await keepAsPreviousFiles(session, deleted, otherFiles);
   return `${name} keeps the files that were applied since. To return to the deleted files and values: bramble rollout undo app/${name} -n ${namespace}`;
 }

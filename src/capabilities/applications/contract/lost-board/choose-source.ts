@@ -1,11 +1,12 @@
 /** Chooses where the data of a lost board's application comes from. It is never a mixture of copies and backups. */
+
 import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
 import { shortDuration } from "../../../../api/printing.ts";
 import { list, type RequestSession } from "../../../../api/typed-requests.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { isWithin } from "../../../../lib/is-within.ts";
 import { describeLostChanges, listCompleteCopies } from "../../../../protocol/telemetry/data-losses.ts";
 import type { ClaimOverview } from "../../../../protocol/telemetry/overview.ts";
@@ -14,8 +15,10 @@ import { parsePathKey } from "../../../backups/contract/path-key.ts";
 import { describeNewerBackup } from "../../../backups/contract/restore/newer-backup.ts";
 import { opensEarlierBackups } from "../../../backups/contract/restore/open-earlier-backups.ts";
 import { prepareRestore } from "../../../backups/contract/restore/restore-group.ts";
-import { readVolumeAndBoard } from "../../../volumes/contract/claim-operations.ts";
+import { PinnedPodError, readVolumeAndBoard, requireMovable } from "../../../volumes/contract/claim-operations.ts";
 import { joinClaimNames, type PlacedClaim } from "../../../volumes/contract/claim-siblings.ts";
+import { getCopyPlan } from "../../../volumes/contract/copy-plan.ts";
+import { startClaimsEmpty } from "../../../volumes/contract/give-directories.ts";
 import { type PreparedPromotion, preparePromotion } from "../../../volumes/contract/prepare-promotion.ts";
 import { rankSuitableBoards } from "../../../volumes/contract/suited-boards.ts";
 import type { FleetBackups } from "../fleet-backups.ts";
@@ -25,6 +28,8 @@ export interface DataSource {
   /** Where the data comes from, and what is lost. */
   readonly text: string;
   readonly warnings: readonly string[];
+  /** The age of the data; undefined if its board has not reported that. */
+  readonly ageMs: number | undefined;
   /** True for a backup, whose data may take hours to arrive. */
   readonly isSlow: boolean;
   run(): Promise<void>;
@@ -78,6 +83,7 @@ export async function prepareFromCopies(
   return {
     text: `from the copies on ${boards}${describeLoss(findOverview(overview, claims[0]), ageMs)}`,
     warnings,
+    ageMs,
     isSlow: false,
     async run() {
       // Each is prepared again, because the one before may have taken some of its claims along.
@@ -97,6 +103,9 @@ function describeLoss(claim: ClaimOverview | undefined, ageMs: number | undefine
   if (ageMs === undefined) return ", whose age is not known yet. Lost: all changes since then";
   return `, ${shortDuration(ageMs)} old. Lost: ${describeLostChanges(claim ?? { copies: [] }, ageMs)}`;
 }
+
+/** All repositories were read, and no backup has the whole data. */
+export class NoBackupError extends UsageError {}
 
 /** Throws `UsageError` unless one backup has all lost claims and folders. Changes nothing. */
 export async function prepareFromBackup(
@@ -118,7 +127,9 @@ export async function prepareFromBackup(
     ({ backup }) => containsAllClaims(backup, keys) && folders.every((folder) => findFolder(backup, folder)),
   );
   if (found === undefined)
-    throw new UsageError(problems[0] ?? `no backup has ${[joinClaimNames(claims), ...folders].join(" and ")}`);
+    throw problems[0] === undefined
+      ? new NoBackupError(`no backup has ${[joinClaimNames(claims), ...folders].join(" and ")}`)
+      : new UsageError(problems[0]);
   const { backup, schedule } = found;
   if (await opensEarlierBackups(session, namespace, backup))
     throw new UsageError(
@@ -127,17 +138,45 @@ export async function prepareFromBackup(
   const others = new Set([...keys.slice(1), ...folders.flatMap((folder) => findFolder(backup, folder) ?? [])]);
   const choice = { key, schedule, backup, isForeign: false, others: [...others], left: [], formerBackup: undefined };
   const flags = { force: true, to: context.to ?? (await chooseBoard(session, application, context)) };
-  const { newerData } = await prepareRestore(session, choice, flags);
   const ageMs = Math.max(0, session.io.nowMs() - backup.timeMs);
+  const { newerData } = await prepareRestore(session, choice, flags).catch((cause: unknown) => {
+    const remedy = cause instanceof PinnedPodError ? `, or replace ${cause.board} and run this again` : "";
+    const found = `the backup ${backup.id} has its data, ${shortDuration(ageMs)} old`;
+    throw new UsageError(`${found}, but ${messageOf(cause)}${remedy}`, { cause });
+  });
   const loss = describeLoss(findOverview(context.overview, first), ageMs);
   const history = backups.map((each) => each.backup);
   return {
     text: `on ${flags.to}, from the backup ${backup.id} of ${formatTime(backup.timeMs)}${loss}`,
     warnings: [...problems, ...newerData, describeNewerBackup(history, backup, [key, ...others]) ?? []].flat(),
+    ageMs,
     isSlow: true,
     // Other applications may have taken long, so this looks at the pods again.
     run: async () => (await prepareRestore(session, choice, flags)).run(),
   };
+}
+
+/** Returns undefined if any part of the data may still exist, or the application cannot start elsewhere. */
+export async function prepareEmptyStart(
+  session: RequestSession,
+  application: LostApplication,
+  { backups }: FleetBackups,
+  context: RecoveryContext,
+): Promise<(() => Promise<void>) | undefined> {
+  const { namespace, claims, others, pods } = application;
+  const mayHaveData = (placed: PlacedClaim) =>
+    (getCopyPlan(placed.volume)?.wasCopied ?? false) ||
+    (findOverview(context.overview, placed)?.copies.length ?? 0) > 0 ||
+    backups.some(({ backup }) => containsAllClaims(backup, [`${namespace}/${placed.claim.metadata.name}`]));
+  if (others.length > 0 || claims.some(mayHaveData)) return undefined;
+  try {
+    const to = context.to ?? (await chooseBoard(session, application, context));
+    for (const pod of pods) await requireMovable(session, pod, to, { force: true });
+    return () => startClaimsEmpty(session, claims, to, { force: true });
+  } catch (thrown) {
+    if (thrown instanceof UsageError) return undefined;
+    throw thrown;
+  }
 }
 
 async function chooseBoard(

@@ -7,6 +7,7 @@ import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import { shortDuration } from "../../../../api/printing.ts";
 import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
 import {
   askEveryMs,
@@ -29,9 +30,17 @@ import { readVolumeAndBoard } from "../../../volumes/contract/claim-operations.t
 import { deletePod } from "../../../volumes/contract/claim-pods.ts";
 import { joinClaimNames } from "../../../volumes/contract/claim-siblings.ts";
 import { writableHostPaths } from "../../../volumes/contract/host-paths.ts";
+import type { RecoveryChoice } from "../../../volumes/contract/volume-additions.ts";
 import { readOverview } from "../../../volumes/contract/volume-requests.ts";
 import { type FleetBackups, readFleetBackups } from "../fleet-backups.ts";
-import { type DataSource, prepareFromBackup, prepareFromCopies, type RecoveryContext } from "./choose-source.ts";
+import {
+  type DataSource,
+  NoBackupError,
+  prepareEmptyStart,
+  prepareFromBackup,
+  prepareFromCopies,
+  type RecoveryContext,
+} from "./choose-source.ts";
 import { findLostApplications, isLostOn, type LostApplication } from "./lost-applications.ts";
 
 export interface BoardRecovery {
@@ -41,6 +50,8 @@ export interface BoardRecovery {
   readonly steps: readonly string[];
   /** One line for each piece of data that stays as it is, with the reason. */
   readonly left: readonly string[];
+  /** The applications among those of which neither a copy nor a backup has any data. */
+  readonly lost: readonly { readonly title: string; startEmpty(): Promise<void> }[];
   readonly warnings: readonly string[];
   /** What a person does once no data is left. */
   readonly nextSteps: readonly string[];
@@ -58,14 +69,18 @@ const settlingMsMax = 60_000;
 export async function prepareBoardRecovery(
   session: RequestSession,
   board: string,
-  to?: string,
+  { to, only }: RecoveryChoice = {},
 ): Promise<BoardRecovery> {
   const overview = await readSettledOverview(session, board);
   const nodes = await list(session, nodeResource);
   const node = nodes.find(({ metadata }) => metadata.name === board);
   const isOnline = node !== undefined && isNodeReady(node);
   if (to !== undefined) await requireReady(session, to);
-  const lost = await findLostApplications(session, board, isOnline);
+  const lost = (await findLostApplications(session, board, isOnline)).filter(
+    ({ namespace, claims }) =>
+      only === undefined ||
+      (namespace === only.namespace && claims.some(({ claim }) => claim.metadata.name === only.name)),
+  );
   if (lost.length === 0 && isOnline)
     throw new UsageError(`${board} is online and has its data: \`bramble drain ${board}\` moves it, and loses nothing`);
   if (lost.length === 0 && node === undefined)
@@ -73,14 +88,21 @@ export async function prepareBoardRecovery(
   const context = { nodes, overview: overview.claims ?? [], to };
   const backups = new Lazy(() => readFleetBackups(session));
   const steps: Step[] = [];
-  const left = isOnline ? [] : listOtherData(overview, board, lost);
+  const left = isOnline || only ? [] : listOtherData(overview, board, lost);
+  const withoutData: BoardRecovery["lost"][number][] = [];
   for (const application of lost) {
     const source = await chooseSource(session, application, context, () => backups.get());
-    if (typeof source === "string") left.push(`${nameWithClaims(application)}: ${source}`);
-    else steps.push({ ...source, application });
+    if ("run" in source) {
+      steps.push({ ...source, application });
+      continue;
+    }
+    const title = nameWithClaims(application);
+    left.push(`${title}: ${source.why}`);
+    const start = source.hasNoBackup && (await prepareEmptyStart(session, application, await backups.get(), context));
+    if (start) withoutData.push({ title, startEmpty: () => startIfStillLost(session, board, application, start) });
   }
   steps.sort((one, other) => Number(one.isSlow) - Number(other.isSlow));
-  const stuck = await listStuckPods(session, board);
+  const stuck = only ? [] : await listStuckPods(session, board);
   const freeing = `${stuck.length === 1 ? "a pod" : `${stuck.length} pods`} without data on ${board}: started elsewhere`;
   const fault = node && steps.length > 0 ? describeBoardFault(node) : undefined;
   const repair = fault === undefined ? [] : [`${fault}. If you can repair that instead, nothing is lost`];
@@ -91,9 +113,10 @@ export async function prepareBoardRecovery(
       ...(stuck.length > 0 ? [freeing] : []),
     ],
     left,
+    lost: withoutData,
     warnings: [...repair, ...new Set(steps.flatMap((step) => listWarnings(step, isOnline)))],
-    nextSteps: isOnline ? [] : listNextSteps(board, node !== undefined),
-    run: () => session.io.interruptible((signal) => runSteps(session, board, steps, signal)),
+    nextSteps: isOnline || only ? [] : listNextSteps(board, node !== undefined),
+    run: () => session.io.interruptible((signal) => runSteps(session, board, steps, only === undefined, signal)),
   };
 }
 
@@ -107,42 +130,41 @@ function readSettledOverview(session: RequestSession, board: string): Promise<Ov
   });
 }
 
-/** Returns the reasons if there is no source. */
+interface NoSource {
+  readonly why: string;
+  readonly hasNoBackup?: boolean;
+}
+
+/** Takes the newer of the copies and the last backup. At the same age, copies are quicker. */
 async function chooseSource(
   session: RequestSession,
   application: LostApplication,
   context: RecoveryContext,
   readBackups: () => Promise<FleetBackups>,
-): Promise<DataSource | string> {
-  if (ownBoardOf(application.claims[0].claim) !== undefined)
-    return chooseOwnSource(session, application, context, readBackups);
+): Promise<DataSource | NoSource> {
+  const [{ claim, board }] = application.claims;
+  // A board's own data has no copies, and goes on only on a board of the same name.
+  const isOwn = ownBoardOf(claim) !== undefined;
+  if (isOwn && !context.nodes.some((node) => node.metadata.name === board && isNodeReady(node)))
+    return {
+      why: `each board has its own data, so this waits for a new ${board}. Run this command again once that has joined`,
+    };
+  const backup = await readBackups()
+    .then((backups) => prepareFromBackup(session, application, backups, isOwn ? { ...context, to: board } : context))
+    .catch((thrown: unknown): NoSource => ({ why: messageOf(thrown), hasNoBackup: thrown instanceof NoBackupError }));
+  if (isOwn) return backup;
   const copies = await prepareFromCopies(session, application, context).catch(messageOf);
-  if (typeof copies !== "string") return copies;
-  try {
-    const backup = await prepareFromBackup(session, application, await readBackups(), context);
-    return { ...backup, text: `${backup.text}. Not from copies, because ${copies}` };
-  } catch (thrown) {
-    return `${copies}; ${messageOf(thrown)}`;
+  if (!("run" in backup)) {
+    if (typeof copies === "string") return { ...backup, why: `${copies}; ${backup.why}` };
+    return backup.hasNoBackup
+      ? copies
+      : { ...copies, warnings: [...copies.warnings, `not from a backup: ${backup.why}`] };
   }
-}
-
-/** A board's own data has no copies, and goes on only on a board of the same name. */
-async function chooseOwnSource(
-  session: RequestSession,
-  application: LostApplication,
-  context: RecoveryContext,
-  readBackups: () => Promise<FleetBackups>,
-): Promise<DataSource | string> {
-  const { namespace, claims } = application;
-  const [{ board }] = claims;
-  if (!context.nodes.some((node) => node.metadata.name === board && isNodeReady(node)))
-    return `each board has its own data, so this waits for a new ${board}. Run this command again once that has joined`;
-  try {
-    return await prepareFromBackup(session, application, await readBackups(), { ...context, to: board });
-  } catch (thrown) {
-    const commands = claims.map(({ claim }) => `\`bramble volume start-empty ${claim.metadata.name} -n ${namespace}\``);
-    return `${messageOf(thrown)}. To start without the data: ${commands.join(", ")}`;
-  }
+  if (typeof copies === "string") return { ...backup, text: `${backup.text}. Not from copies, because ${copies}` };
+  const backupAge = shortDuration(backup.ageMs ?? 0);
+  if (copies.ageMs === undefined || copies.ageMs <= (backup.ageMs ?? 0))
+    return { ...copies, text: `${copies.text}. The last backup is ${backupAge} old` };
+  return { ...backup, text: `${backup.text}. The copies are older (${shortDuration(copies.ageMs)})` };
 }
 
 function nameWithClaims({ title, claims }: LostApplication): string {
@@ -174,7 +196,13 @@ function listNextSteps(board: string, isMember: boolean): string[] {
   return [`bramble boards add USER@${board}.local`, `bramble voters add ${board}      # if it was a voter`];
 }
 
-async function runSteps(session: RequestSession, board: string, steps: readonly Step[], signal: AbortSignal) {
+async function runSteps(
+  session: RequestSession,
+  board: string,
+  steps: readonly Step[],
+  freesPods: boolean,
+  signal: AbortSignal,
+) {
   const failures: string[] = [];
   const attempt = async (title: string, action: () => Promise<void>) => {
     signal.throwIfAborted();
@@ -184,7 +212,7 @@ async function runSteps(session: RequestSession, board: string, steps: readonly 
     });
   };
   const freePods = async () => {
-    for (const pod of await listStuckPods(session, board))
+    for (const pod of freesPods ? await listStuckPods(session, board) : [])
       await attempt(`the pod ${pod.metadata.namespace}/${pod.metadata.name}`, () => deletePod(session, pod, true));
   };
   // A restore may take hours, and these pods need not wait for it.
@@ -199,6 +227,17 @@ async function runSteps(session: RequestSession, board: string, steps: readonly 
   }
   await freePods();
   return [...new Set(failures)];
+}
+
+async function startIfStillLost(
+  session: RequestSession,
+  board: string,
+  application: LostApplication,
+  start: () => Promise<void>,
+): Promise<void> {
+  if (!(await isStillLost(session, board, application)))
+    throw new UsageError(`${application.title} no longer waits for ${board}, and is left as it is`);
+  await start();
 }
 
 /** The board may have returned, or another command may have run, while a person thought about the plan. */

@@ -35,14 +35,13 @@ export async function inspectPath({ path, root }: ChosenPath): Promise<FoundPath
     );
   if (found === undefined) return { real, type: "missing" };
   if (found.isFile()) return { real, type: "file" };
-  if (!found.isDirectory())
-    throw new BackupError("PathIsSpecial", `${path} is a socket or a device: give its hostPath that type`);
+  if (!found.isDirectory()) throw new BackupError("PathIsSpecial", `${path} is a socket or a device, and has no data`);
   const mounts = parseMountTable(await readFile("/proc/self/mountinfo", "utf8"));
   const [inner] = mountsBelow(real, mounts);
   if (inner !== undefined)
     throw new BackupError(
       "DiskInside",
-      `another file system is mounted at ${inner.path}, within ${path}: give the pod a hostPath for each, or narrow spec.hostPaths`,
+      `another file system is mounted at ${inner.path}, within ${path}: give the pod a hostPath for each, or add the path to spec.exclude`,
     );
   const type = mounts.some((mount) => mount.path === real) ? "mountPoint" : "directory";
   return { real, type, ...(found.birthtimeMs > 0 && { origin: Math.round(found.birthtimeMs).toString(36) }) };

@@ -1,6 +1,8 @@
 /** Keeps a bridge connected to one destination: chooses the version of MQTT, and connects again after each failure. */
+
 import { backoffMs } from "../../../../lib/backoff.ts";
 import { delay, endsWithin } from "../../../../lib/clock.ts";
+import { lifetimes } from "../../../../lib/lifetimes.ts";
 import type { Destination } from "../../board/forwarder.ts";
 import { BacklogSender, type SenderOptions } from "./backlog-sender.ts";
 import type { CommandReceiver } from "./command-receiver.ts";
@@ -184,7 +186,8 @@ export class DestinationLink {
     try {
       const stream = await this.#options.openStream(destination, resolve, closing.signal).finally(cancelTimeout);
       const { receive, keep, messageBytesMax } = settings();
-      const keptSeconds = Math.min(sessionSecondsMax, Math.max(sessionSecondsMin, Math.ceil(keep.ageMs / 1_000)));
+      const wantedMs = Number.isFinite(keep.ageMs) ? keep.ageMs : lifetimes.bridgeSessions.ageMs;
+      const keptSeconds = Math.min(sessionSecondsMax, Math.max(sessionSecondsMin, Math.ceil(wantedMs / 1_000)));
       const connection: DestinationConnection = new DestinationConnection({
         stream,
         destination,

@@ -50,8 +50,8 @@ beforeEach(async () => {
 afterEach(() => bench.board.remove());
 
 function apply(services: string): void {
-  const { metadata, spec } = convertToPod(`services: {${services}}`);
-  bench.board.voter.put(podObject("pod", spec, metadata));
+  const { metadata, spec, secrets } = convertToPod(`services: {${services}}`);
+  bench.board.voter.put(...secrets, podObject("pod", spec, metadata));
 }
 
 const findRunning = (name: string) => bench.running().find(({ labels }) => labels[label.container] === name);
@@ -258,18 +258,19 @@ describe("services behind a VPN", () => {
 });
 
 it("restarts a service whose post_start hook has failed, and runs the hooks in order", async () => {
-  apply("a: {image: plain, post_start: [{command: one}, {command: two}]}");
+  hasShell = false;
+  apply("a: {image: plain, post_start: [{command: one}, {command: two, environment: {A: b c}}]}");
   await bench.advanceUntil("it is stopped", () => history.includes("stop a"));
   isHealthy = true;
   await bench.advanceUntil("both hooks have run", () => history.includes("two"));
-  expect(history.slice(-3)).toEqual(["stop a", "one", "two"]);
+  expect(history.filter((each) => !each.startsWith("/bin/sh")).slice(-3)).toEqual(["stop a", "one", "two"]);
 });
 
 it("does not let a hook change the user of a container with runAsNonRoot", async () => {
-  const { metadata, spec } = convertToPod(
+  const { metadata, spec, secrets } = convertToPod(
     "services: {a: {image: plain, user: '5', post_start: [{command: id, user: root}]}}",
   );
-  bench.board.voter.put(podObject("pod", { ...spec, securityContext: { runAsNonRoot: true } }, metadata));
+  bench.board.voter.put(...secrets, podObject("pod", { ...spec, securityContext: { runAsNonRoot: true } }, metadata));
   await bench.advanceUntil("it is refused", () =>
     /cannot change the user/.test(findStatus("a")?.state.waiting?.message ?? ""),
   );

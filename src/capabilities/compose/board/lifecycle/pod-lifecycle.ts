@@ -4,6 +4,7 @@ import type { AgentContext } from "../../../../agent/agent-context.ts";
 import { findLatestContainer, type ObservedPod } from "../../../../agent/pod/observed-pod.ts";
 import type { ContainerVerdicts, ProbeResults } from "../../../../agent/pod/plan.ts";
 import { mergeVerdicts } from "../../../../agent/pod/pod-hooks.ts";
+import { findSecretWords } from "../../../../agent/pod/secret-command.ts";
 import type { ImageHealthCheck } from "../../../../agent/ports/runtime.ts";
 import type { HealthCheck } from "../../../../agent/probes/pod-probes.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
@@ -14,7 +15,6 @@ import type { BoardSiblings } from "./board-siblings.ts";
 import { ContainerEnds } from "./container-ends.ts";
 import { combineHealthCheck } from "./health-check.ts";
 import { planLifecycle } from "./plan.ts";
-import { findSecretCheck } from "./secret-check.ts";
 
 const unreadable = {
   reason: "CreateContainerConfigError",
@@ -30,7 +30,7 @@ export class PodLifecycle {
   readonly orders: ContainerOrders;
   /** The checks by image id, so that the engine is asked only once for each image. */
   readonly #imageChecks = new Map<string, ImageHealthCheck | undefined>();
-  /** By container name: the result of `findSecretCheck` for the container with that id. */
+  /** By container name: the result of `findSecretWords` for the container with that id. */
   readonly #secretChecks = new Map<string, { readonly id: string; readonly command: string[] | undefined }>();
   /** The names of the containers whose health checks have used up their retries. */
   #unhealthy: readonly string[] = [];
@@ -73,7 +73,10 @@ export class PodLifecycle {
       const check = combineHealthCheck(spec, settings, this.#imageChecks.get(imageId));
       if (check === undefined) continue;
       if (this.#secretChecks.get(spec.name)?.id !== id)
-        this.#secretChecks.set(spec.name, { id, command: await findSecretCheck(pod, spec, id, this.#context) });
+        this.#secretChecks.set(spec.name, {
+          id,
+          command: await findSecretWords(check.probe.exec?.command ?? [], { pod, name: spec.name, id }, this.#context),
+        });
       const command = this.#secretChecks.get(spec.name)?.command;
       const direct = command && { probe: { ...check.probe, exec: { command } }, hidesOutput: true };
       checks.set(id, { ...check, ...direct });

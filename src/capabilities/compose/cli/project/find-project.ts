@@ -5,9 +5,10 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { env } from "node:process";
 import { namespaceResource } from "../../../../api/kinds/namespace.ts";
 import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
+import { roleBindingResource } from "../../../../api/kinds/rbac/role-binding.ts";
 import { projectNameFromKey } from "../../../../api/rules/applications/application-ref.ts";
 import { podOwner } from "../../../../api/rules/pod-owner.ts";
-import { enforcesPodSecurity } from "../../../../api/rules/pod-security/namespace-policies.ts";
+import { mayHaveLimitedUsers } from "../../../../api/rules/pod-security/namespace-policies.ts";
 import { list } from "../../../../api/typed-requests.ts";
 import { readManifestFile, requirePaths } from "../../../../cli/objects/manifests.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
@@ -108,12 +109,13 @@ export async function findAppliedNamespace(
   throw new UsageError(`${doubt}: name the namespace that you mean, as in -n ${namespace} or -n ${usual}`);
 }
 
-/** Whether the namespace may have users with fewer rights than this one. Without Pod Security, they have all boards. */
+/** Whether the namespace may have users with fewer rights than this one. */
 async function mayHaveOtherUsers(session: ObjectSession, name: string): Promise<boolean> {
   const found = await ignoreForbidden(list(session, namespaceResource, { fieldSelector: `metadata.name=${name}` }));
   // A user who may not list namespaces is at home in that of the kubeconfig.
   if (found === undefined) return name !== session.namespace;
-  return enforcesPodSecurity(found[0]?.metadata.labels);
+  const bindings = await ignoreForbidden(list(session, roleBindingResource, {}, name));
+  return mayHaveLimitedUsers(found[0]?.metadata.labels, bindings === undefined || bindings.length > 0);
 }
 
 async function listNamedProjects(session: ObjectSession, written: string, namespace: string | undefined) {

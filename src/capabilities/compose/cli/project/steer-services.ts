@@ -17,9 +17,10 @@ import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import { toOneLine } from "../../../../lib/one-line.ts";
 import { poll } from "../../../../lib/poll.ts";
-import { rollbackWarnings } from "../../../rollouts/contract/annotations.ts";
+import { rollbackWarnings, wantsSafeRollouts } from "../../../rollouts/contract/annotations.ts";
 import { readRolloutStatus } from "../../../rollouts/contract/history/read-history.ts";
 import { type LeftBehind, summarizeLeftBehind } from "../../../rollouts/contract/left-behind.ts";
+import { isUnproven } from "../../../rollouts/contract/rollout-state.ts";
 import { annotationItems } from "../../contract/annotations.ts";
 import { fetchLiveObjects } from "../../contract/apply/live-objects.ts";
 import { repeatFailedRuns } from "../../contract/apply/run-again.ts";
@@ -202,8 +203,12 @@ export async function waitUntilReady(
     const live = await fetchWorkloads(session, workloads);
     for (const workload of live) requireNoFailure(workload, earlierUndos);
     const stopped = await readStoppedServices(session, live);
-    const starting = [...(await readStartingServices(session, live)), ...stopped];
-    for (const line of [...(await listWaitsForPerson(session, live)), ...stopped.flatMap(({ waits }) => waits)]) {
+    const unproven = await readUnprovenServices(session, live);
+    const starting = [...(await readStartingServices(session, live)), ...stopped, ...unproven];
+    for (const line of [
+      ...(await listWaitsForPerson(session, live)),
+      ...[...stopped, ...unproven].flatMap(({ waits }) => waits),
+    ]) {
       if (!said.has(line)) io.err(line);
       said.add(line);
     }
@@ -249,6 +254,18 @@ async function readStartingServices(session: ObjectSession, live: readonly DataW
     return { service: workload.service, ...remaining };
   };
   return Promise.all(starting.map(read));
+}
+
+/** A new version may still be undone although its pods are Ready. */
+async function readUnprovenServices(session: ObjectSession, live: readonly DataWorkload[]) {
+  const read = async ({ object, service }: DataWorkload) => {
+    const status = await readRolloutStatus(session.request, object);
+    if (status === undefined || !(isUnproven(status) || status.undoing !== undefined)) return [];
+    const waits = [`Waiting for ${service}: its new version must run for a while before it counts as good\n`];
+    return { service, excused: [], restIsDone: false, waits };
+  };
+  const watched = live.filter((workload) => isActive(workload) && wantsSafeRollouts(workload.object));
+  return (await Promise.all(watched.map(read))).flat();
 }
 
 /** A stopped pod counts as Ready, so its workload does not show that a start has yet to reach it. */

@@ -7,7 +7,7 @@ import type { Converted } from "../convert/convert-project.ts";
 import { findSalt, needsSalt, saltContent } from "../salt-content.ts";
 import { ignoreForbidden, listKind } from "./live-objects.ts";
 
-/** Returns undefined for a user who could not find the salt again: a new one would restart the services at each apply. */
+/** Returns undefined for a project without Secrets. */
 export async function chooseSalt(
   session: RequestSession,
   { namespace, key, objects }: Converted,
@@ -20,9 +20,9 @@ export async function chooseSalt(
   const createSalt = () => Array.from({ length: 32 }, () => session.io.random.below(16).toString(16)).join("");
   if (secrets !== undefined) return findSalt(key, secrets) ?? createSalt();
   session.io.err(
-    `Note: you may not list the Secrets of ${namespace}, so everybody who may view the services can try passwords against their hashes: use long passwords, or ask for the role edit\n`,
+    `Note: you may not list the Secrets of ${namespace}, so each apply restarts the services that have variables or files: ask for the role edit\n`,
   );
-  return undefined;
+  return createSalt();
 }
 
 export async function withSalt(converted: Converted, salt: string | undefined): Promise<Converted> {

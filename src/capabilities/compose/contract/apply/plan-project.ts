@@ -19,8 +19,8 @@ import { findLeftovers } from "./leftovers.ts";
 import { readLiveObjects } from "./live-objects.ts";
 import {
   findForbiddenNamespace,
-  findForbiddenPolicies,
   refuseForbiddenNetworks,
+  refuseForbiddenPolicies,
   refuseInsecurePods,
 } from "./refusals.ts";
 import { repeatFailedRuns } from "./run-again.ts";
@@ -82,10 +82,8 @@ export async function planProject(
   await refuseDataLoss(session, converted, { fieldManager, isForced, force });
   await warnOfOlderBoards(session);
   await warnOfVolumesElsewhere(session, converted, live);
-  const policies = await findForbiddenPolicies(session, converted, fieldManager);
-  const allowed = converted.objects.filter(
-    ({ object }) => object.kind !== forbidden?.kind && !policies.includes(object),
-  );
+  await refuseForbiddenPolicies(session, converted, fieldManager);
+  const allowed = converted.objects.filter(({ object }) => object.kind !== forbidden?.kind);
   const objects = allowed.map(({ object }) => object);
   const workloads = parseWorkloads(live).flatMap(({ project, object }) => (project === converted.key ? object : []));
   await announceRestarts(session, objects, live, fieldManager);

@@ -7,9 +7,8 @@ import { applyObject } from "../../../../api/requests/apply-object.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { fixedAddressesAnnotation } from "../../../../api/services/fixed-addresses.ts";
 import type { RequestSession } from "../../../../api/typed-requests.ts";
-import { appNameLabel } from "../annotations.ts";
 import type { Converted } from "../convert/convert-project.ts";
-import { isSharing, networkRequest, projectPolicySuffix } from "../networks.ts";
+import { isSharing, networkRequest } from "../networks.ts";
 import { ComposeError } from "../notes.ts";
 import { ignoreForbidden, listKind } from "./live-objects.ts";
 
@@ -52,24 +51,19 @@ export async function refuseForbiddenNetworks(
   }
 }
 
-/**
- * Returns the policies of the project's networks, with a warning, if the user may not write them. The apply leaves
- * them out, because earlier releases did not need that right.
- */
-export async function findForbiddenPolicies(
+/** Throws `ComposeError` if the user may not write the policies without which the project's networks isolate nothing. */
+export async function refuseForbiddenPolicies(
   session: RequestSession,
   { objects }: Converted,
   fieldManager: string,
-): Promise<readonly PlainObject[]> {
-  const isNetworksPolicy = ({ kind, metadata }: PlainObject) =>
-    kind === "NetworkPolicy" && metadata.name === `${metadata.labels?.[appNameLabel]}${projectPolicySuffix}`;
-  const policies = objects.map(({ object }) => object).filter(isNetworksPolicy);
-  const refusal = policies[0] && (await findRefusal(session, policies[0], fieldManager));
-  if (refusal === undefined) return [];
-  session.io.err(
-    `Warning: the project's networks do not isolate its services, not even internal ones: ask for the right to write NetworkPolicies (${refusal})\n`,
+): Promise<void> {
+  const policy = objects.find(({ object }) => object.kind === "NetworkPolicy");
+  const refusal = policy && (await findRefusal(session, policy.object, fieldManager));
+  if (policy === undefined || refusal === undefined) return;
+  throw new ComposeError(
+    policy.at,
+    `nothing is applied, because the project's networks would not isolate its services (${refusal}): ask for the right to write NetworkPolicies, which the role edit has`,
   );
-  return policies;
 }
 
 /** Throws `ComposeError` if Pod Security refuses a service's pod, which it would not do for the pod's workload. */
@@ -77,20 +71,20 @@ export async function refuseInsecurePods(session: RequestSession, { objects, nam
   for (const { object, at } of objects) {
     const workload = workloadSchema.safeParse(object).data?.spec;
     if (workload === undefined || workload.replicas === 0) continue;
-    const { name } = object.metadata;
+    const { name, labels } = object.metadata;
     const { metadata, spec } = workload.template;
     const request = session.request({
       method: "POST",
       path: apiPath({ resource: "pods", namespace }),
       query: { dryRun: "All" },
-      body: { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, generateName: `${name}-` }, spec },
+      body: { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, labels, generateName: `${name}-` }, spec },
     });
-    const [violation] = /violates PodSecurity .*/s.exec((await readRefusal(request)) ?? "") ?? [];
+    const [violation] = /violates PodSecurity .*\)/s.exec((await readRefusal(request)) ?? "") ?? [];
     if (violation === undefined) continue;
     const hint = violation.includes("hostPort") ? hostPortHint : "";
     throw new ComposeError(
       at,
-      `nothing is applied, because the pod of ${name} ${violation}: remove these settings, or ask an administrator to change the label pod-security.kubernetes.io/enforce of the namespace ${namespace}${hint}`,
+      `nothing is applied, because the pod of ${name} ${violation}: remove these settings, or ask an administrator to apply them, or to set the label pod-security.kubernetes.io/enforce of the namespace ${namespace} to privileged${hint}`,
     );
   }
 }

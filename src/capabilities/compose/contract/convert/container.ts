@@ -1,6 +1,5 @@
 /** A service's container: image, command, variables, health check, limits and devices. */
 
-import { escapeDollars } from "../../../../api/rules/template-containers.ts";
 import { configKey, envVarName } from "../../../../api/validation/names.ts";
 import {
   checkDevicePath,
@@ -8,7 +7,6 @@ import {
   devicePrefix,
   deviceResourceName,
 } from "../../../devices/contract/device-names.ts";
-import { isCredential } from "../load/secret-values.ts";
 import { baseName, resolvePath } from "../project-files.ts";
 import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
@@ -17,7 +15,7 @@ import type { DraftPod } from "./draft-pod.ts";
 import { addEngineSettings } from "./engine-keys.ts";
 import { encodeBase64, noteHiddenValues } from "./file-volumes.ts";
 import { convertHealthCheck } from "./health-check.ts";
-import { moveSecretsToEnvironment } from "./hide-secrets.ts";
+import { isAddedVariable, moveSecretsToEnvironment } from "./hide-secrets.ts";
 import { convertHooksAndSignal } from "./hooks.ts";
 import { convertImage } from "./image.ts";
 import { convertMounts, listMounts } from "./mounts.ts";
@@ -26,7 +24,7 @@ import { takeTemplateVariables } from "./swarm-templates.ts";
 
 export function convertContainer(service: Value, pod: DraftPod, conversion: Conversion): Fields {
   const ofPod = takeTemplateVariables(service, listMounts(service, conversion), conversion);
-  moveSecretsToEnvironment(service, conversion);
+  moveSecretsToEnvironment(service);
   const container = {
     name: toKubernetesName(service.key),
     ...convertImage(service, pod, conversion),
@@ -37,7 +35,7 @@ export function convertContainer(service: Value, pod: DraftPod, conversion: Conv
     readinessProbe: convertHealthCheck(service, pod, conversion),
     resources: convertResources(service, pod, conversion),
     securityContext: containerSecurityContext(service, pod, conversion),
-    lifecycle: convertHooksAndSignal(service, pod, conversion),
+    lifecycle: convertHooksAndSignal(service, pod),
     stdin: service.get("stdin_open")?.asBoolean() || undefined,
     tty: service.get("tty")?.asBoolean() || undefined,
   };
@@ -45,15 +43,10 @@ export function convertContainer(service: Value, pod: DraftPod, conversion: Conv
   return container;
 }
 
-/** Returns the text for a field in which the board expands variables. A secret value is already a reference to one. */
-function toExpandedText(value: Value): string {
-  return value.at.isSecret ? value.text() : escapeDollars(value.text());
-}
-
 function convertCommand(service: Value, conversion: Conversion): Fields {
   const entrypoint = service.get("entrypoint");
   const command = service.get("command");
-  const [program, args] = [entrypoint, command].map((words) => omitIfEmpty(words?.items().map(toExpandedText)));
+  const [program, args] = [entrypoint, command].map((words) => omitIfEmpty(words?.items().map((word) => word.text())));
   const isCleared = entrypoint !== undefined && (program ?? []).join("") === "";
   if (!isCleared) return { command: program, args };
   if (args === undefined)
@@ -69,9 +62,8 @@ function convertEnvironment(service: Value, ofPod: readonly Fields[], pod: Draft
     if (value.data === null) continue;
     if (name === "" || envVarName(name) !== undefined)
       conversion.note(value, `the variable ${JSON.stringify(name)} is left out: use only ASCII in its name`);
-    else if ((value.at.isSecret || isCredential(name, value.text())) && configKey(name) === undefined)
-      hidden.set(name, value.text());
-    else env.push({ name, value: toExpandedText(value) });
+    else if (configKey(name) === undefined) hidden.set(name, value.text());
+    else env.push({ name, value: value.text() });
   }
   if (hidden.size === 0) return { env: omitIfEmpty(env) };
   const owner = pod.isRenamed && service !== pod.main ? `${pod.name}-${service.key}` : service.key;
@@ -84,7 +76,11 @@ function convertEnvironment(service: Value, ofPod: readonly Fields[], pod: Draft
   );
   pod.contents.push(data);
   noteHiddenValues(conversion);
-  return { env: omitIfEmpty(env), envFrom: [{ secretRef: { name } }] };
+  // These entries show viewers which variables exist. The empty value replaces one that a command has set meanwhile.
+  const named = Object.keys(data)
+    .filter((key) => !isAddedVariable(key))
+    .map((key) => ({ name: key, value: "", valueFrom: { secretKeyRef: { name, key, optional: true } } }));
+  return { env: omitIfEmpty([...env, ...named]), envFrom: [{ secretRef: { name } }] };
 }
 
 /** Encodes a Secret's `data`. With `stringData`, an apply would not remove deleted keys. */

@@ -57,8 +57,6 @@ export class Conversion {
   readonly projectKey: string;
   /** The volumes that other projects may use, by the names of their claims. */
   readonly shared = new Map<string, SharedVolume>();
-  /** The host paths that services write to, each with one of its mounts. */
-  readonly writtenPaths = new Map<string, Value>();
   /** The texts that differ among a service's pods, because they have Swarm's templates. */
   readonly templates = new Map<Value, readonly Part[]>();
   /** The differences from the conversion of earlier releases, by the first version of the rules that has them. */

@@ -29,17 +29,17 @@ healthcheck: {test: curl localhost, interval: 5s, retries: 9}`),
     terminationGracePeriodSeconds: 90,
   });
   expect(template("a").spec.containers[0]).toMatchObject({
-    command: ["sh", "-c"],
-    args: ["echo $$(date) $$$"],
-    env: [{ name: "A", value: "$$(B)" }],
+    command: ["$(BRAMBLE_SECRET_1)", "$(BRAMBLE_SECRET_2)"],
+    args: ["$(BRAMBLE_SECRET_3)"],
     securityContext: { runAsUser: 1000, runAsGroup: 20, capabilities: { add: ["NET_ADMIN"] } },
     resources: {
       limits: { memory: "1536Mi", cpu: "500m", "devices.bramble.io/home-a-ttyusb0": 1 },
       requests: { memory: "0" },
     },
-    readinessProbe: { exec: { command: ["/bin/sh", "-c", "curl localhost"] }, periodSeconds: 5, failureThreshold: 9 },
+    readinessProbe: { periodSeconds: 5, failureThreshold: 9 },
   });
-  expect(find("Secret", "a-environment").data).toEqual({ DB_PASSWORD: btoa("hunter2") });
+  const values = Object.values<string>(find("Secret", "a-environment").data).map(atob);
+  expect(values).toEqual(["$(B)", "hunter2", "sh", "-c", "echo $(date) $$", "curl localhost"]);
   expect(find("Device", "home-a-ttyusb0").spec).toMatchObject({ path: "/dev/ttyUSB0", namespaces: ["home"] });
   expect(template("a").metadata.annotations["devices.bramble.io/home-a-ttyusb0"]).toBe("/dev/ttyACM0");
 });

@@ -12,7 +12,7 @@ import { Conversion, type ConvertedObject, type ConvertOptions, omitIfEmpty, toK
 import { type DraftPod, groupServicesIntoPods } from "./draft-pod.ts";
 import { addFixedAddresses } from "./fixed-addresses.ts";
 import { listMappedPorts, publishOnFleetNetwork, refuseOtherNetworks } from "./fleet-network.ts";
-import { warnOfDividedVolumes, warnOfWrittenHostPaths } from "./mounts.ts";
+import { refuseDividedVolumes } from "./mounts.ts";
 import { addDnsNames, addSiblingNames } from "./network.ts";
 import { addNetworkPolicies } from "./network-policies.ts";
 import { placementFields, placePods } from "./placement.ts";
@@ -73,7 +73,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     pod.namesBoardsOwn = ports.some(({ address }) => address !== undefined);
     return { pod, ports, containers: pod.services.map((service) => convertContainer(service, pod, conversion)) };
   });
-  warnOfDividedVolumes(pods, conversion);
+  refuseDividedVolumes(pods);
   addNetworkPolicies(drafts, conversion);
   const placements = placePods(pods, conversion);
   const fieldsByPod = new Map<DraftPod, PodFields>();
@@ -94,7 +94,6 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
   refuseDuplicateNames(pods);
   addWorkloads(fieldsByPod, conversion);
   warnOfNetworkSettings(pods, conversion);
-  warnOfWrittenHostPaths(conversion);
   warnOfUnreadKeys(conversion);
   const inactive = project.inactive
     .map((key) => conversion.nameService(key))

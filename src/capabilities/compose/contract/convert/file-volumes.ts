@@ -2,7 +2,7 @@
 import { configKey } from "../../../../api/validation/names.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
 import { fileAccessKey } from "../annotations.ts";
-import { secretByOriginRules } from "../earlier-rules.ts";
+import { secretValuesRules } from "../earlier-rules.ts";
 import { fileBytesMax } from "../load/read-file.ts";
 import { type FileAccess, filePartSuffix } from "../mount-settings.ts";
 import { baseName, type PathAccess, resolvePath } from "../project-files.ts";
@@ -11,11 +11,7 @@ import { type Conversion, type Fields, omitIfEmpty, toKubernetesName } from "./c
 import type { DraftPod } from "./draft-pod.ts";
 import { chooseOwner, readSentFile, type SentFile, type SentFiles } from "./sent-files.ts";
 
-type Kind = "ConfigMap" | "Secret";
-
 interface FileVolume extends SentFiles {
-  /** A Secret, unless the Compose file itself has the text. */
-  readonly kind?: Kind;
   /** The path in the project, or the name under `configs` or `secrets`. */
   readonly source: string;
   /** The volume's subfolder that holds the files. */
@@ -32,25 +28,25 @@ const takenEnding = /-(environment|variables|users|tls|compose-file)$/;
 export function noteHiddenValues(conversion: Conversion): void {
   conversion.noteChange(
     conversion.project.model,
-    "values from .env, env_file and the shell, and mounted files, now go into Secrets, which the role view cannot read. Earlier revisions still have them: `bramble compose ps` says how to delete those",
-    secretByOriginRules,
+    "variables, commands and files now go into Secrets, which the role view cannot read. Earlier revisions still have them: `bramble compose ps` says how to delete those",
+    secretValuesRules,
   );
 }
 
 /** Returns the name of the pod's volume. */
 export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, conversion: Conversion): string {
-  const { source, files, kind = "Secret" } = volume;
-  if (kind === "Secret") noteHiddenValues(conversion);
+  const { source, files } = volume;
+  noteHiddenValues(conversion);
   const groups = splitLargeFile(files);
   const objects = groups.map((group, index) => {
     const usual = toKubernetesName(`${pod.name}-${source}${groups.length > 1 ? `-part-${index}` : ""}`);
-    const name = kind === "Secret" && takenEnding.test(usual) ? `${usual}-files` : usual;
-    const content = encodeFiles(group, kind);
-    conversion.add({ apiVersion: "v1", kind, name, origin: source, at: mount.at, app: pod.name }, content);
+    const name = takenEnding.test(usual) ? `${usual}-files` : usual;
+    const content = encodeFiles(group);
+    conversion.add({ apiVersion: "v1", kind: "Secret", name, origin: source, at: mount.at, app: pod.name }, content);
     pod.contents.push(content);
     return { name, items: listItems(group, volume) };
   });
-  const name = pod.addVolume(source, toVolumeSource(objects, kind));
+  const name = pod.addVolume(source, toVolumeSource(objects));
   const access = describeAccess(volume, groups.length > 1);
   if (access !== undefined) pod.addToJsonAnnotation(fileAccessKey, name, access);
   if (hasPrivatePath(volume))
@@ -65,7 +61,7 @@ function hasPrivatePath({ files, folders }: SentFiles): boolean {
   return [...files, ...folders].some(({ mode = 0o644 }) => (mode & 0o004) === 0);
 }
 
-/** Returns the files of each ConfigMap or Secret. Only a single file can be too large for one. */
+/** Returns the files of each Secret. Only a single file can be too large for one. */
 function splitLargeFile(files: readonly SentFile[]): (readonly SentFile[])[] {
   const large = files.find(({ bytes }) => bytes.length > fileBytesMax);
   if (large === undefined) return [files];
@@ -84,17 +80,9 @@ function configKeyForPath(path: string): string {
   return `${hashName(path)}-${name.slice(-60)}`;
 }
 
-function encodeFiles(files: readonly SentFile[], kind: Kind): Fields {
-  const entries = files.map(({ path, bytes }) => {
-    const text = kind === "ConfigMap" ? decodePlainUtf8(bytes) : undefined;
-    return {
-      isBinary: kind === "ConfigMap" && text === undefined,
-      entry: [configKeyForPath(path), text ?? encodeBase64(bytes)],
-    };
-  });
-  const dataOf = (isBinary: boolean) =>
-    omitIfEmpty(Object.fromEntries(entries.filter((each) => each.isBinary === isBinary).map(({ entry }) => entry)));
-  return { data: dataOf(false), binaryData: dataOf(true) };
+function encodeFiles(files: readonly SentFile[]): Fields {
+  const entries = files.map(({ path, bytes }) => [configKeyForPath(path), encodeBase64(bytes)]);
+  return { data: omitIfEmpty(Object.fromEntries(entries)) };
 }
 
 function pathInVolume(path: string, { below }: FileVolume): string {
@@ -111,15 +99,11 @@ function listItems(files: readonly SentFile[], volume: FileVolume): Fields[] | u
   return items.every(({ key, path, mode }) => key === path && mode === undefined) ? undefined : items;
 }
 
-function toVolumeSource(objects: readonly Fields[], kind: Kind): Fields {
-  const [first, second] = objects;
-  if (second !== undefined)
-    return {
-      projected: { sources: objects.map((each) => (kind === "Secret" ? { secret: each } : { configMap: each })) },
-    };
-  return kind === "Secret"
+function toVolumeSource(secrets: readonly Fields[]): Fields {
+  const [first, second] = secrets;
+  return second === undefined
     ? { secret: { secretName: first?.["name"], items: first?.["items"] } }
-    : { configMap: first };
+    : { projected: { sources: secrets.map((secret) => ({ secret })) } };
 }
 
 /** Returns undefined if a plain volume of Kubernetes shows the files as they should be. */
@@ -166,9 +150,8 @@ export function secretOrConfigMount(
       ),
     );
   }
-  const { isSecret, ...file } = readGrantedFile(declared, grant, path, conversion);
+  const file = readGrantedFile(declared, grant, path, conversion);
   const volume: FileVolume = {
-    kind: isSecret ? "Secret" : kind,
     source: `${kind === "Secret" ? "secret" : "config"} ${source}`,
     files: [file],
     folders: [],
@@ -177,24 +160,16 @@ export function secretOrConfigMount(
   return mountOfVolume(addFileVolume(volume, grant, pod, conversion));
 }
 
-interface GrantedFile extends SentFile {
-  /** False only for a text in the Compose file that does not look like a credential. */
-  readonly isSecret: boolean;
-}
-
 /** As with Docker Compose, a file keeps its own owner and mode. Where it has none, `uid`, `gid` and `mode` set them. */
-function readGrantedFile(declared: Value, grant: Value, path: string, conversion: Conversion): GrantedFile {
+function readGrantedFile(declared: Value, grant: Value, path: string, conversion: Conversion): SentFile {
   const file = declared.get("file");
   if (file !== undefined) {
     const sent = readSentFile(file.text(), path, file, conversion);
-    return { ...sent, ...(sent.owner === undefined && readGrantedAccess(grant)), isSecret: true };
+    return { ...sent, ...(sent.owner === undefined && readGrantedAccess(grant)) };
   }
   const variable = declared.get("environment");
   const content = declared.get("content");
-  const { text, isSecret = false } =
-    (variable === undefined
-      ? { text: content?.text(), isSecret: content?.at.isSecret }
-      : conversion.project.variables(variable.text())) ?? {};
+  const text = variable === undefined ? content?.text() : conversion.project.variables(variable.text())?.text;
   if (text === undefined)
     throw (
       variable?.error(`the variable ${variable.at.written ?? variable.text()} is not set: set it in .env`) ??
@@ -203,7 +178,6 @@ function readGrantedFile(declared: Value, grant: Value, path: string, conversion
   return {
     path,
     bytes: new TextEncoder().encode(text),
-    isSecret: isSecret || /(^|\.)env$|secret|passw/i.test(path) || text.includes("PRIVATE KEY-----"),
     mode: 0o444,
     owner: "0:0",
     ...readGrantedAccess(grant),
@@ -228,11 +202,6 @@ export function readExternalName(declared: Value): string | undefined {
   if (external === undefined || !(external.isMap || external.asBoolean())) return undefined;
   const name = declared.get("name");
   return toKubernetesName(((external.isMap ? external.get("name") : undefined) ?? name)?.text() ?? declared.key);
-}
-
-function decodePlainUtf8(bytes: Uint8Array): string | undefined {
-  const text = new TextDecoder().decode(bytes);
-  return /[\0\uFFFD]/.test(text) || bytes[0] === 0xef ? undefined : text;
 }
 
 export function encodeBase64(bytes: Uint8Array): string {

@@ -14,63 +14,55 @@ function convertService(fields: string, files: Readonly<Record<string, string>> 
 
 const script = (name: string) => `eval "\${BRAMBLE_SECRET_${name}?}" >/dev/null 2>&1`;
 
-describe("a value from .env", () => {
-  it("goes into the Secret under any name, and so does a literal that looks like a credential", () => {
-    const fields = "environment: [Connection=Host=db;P=$PW, MODE=fast, TOKEN=abc], env_file: more.env";
-    const { hidden, container } = convertService(fields, { "more.env": "SMTP_PW=x\nodd[0]=y" });
-    expect(hidden).toEqual({ Connection: "Host=db;P=hunter2", TOKEN: "abc", SMTP_PW: "x", BRAMBLE_SECRET_1: "y" });
-    expect(container.env).toEqual([
+describe("a value", () => {
+  it("of a variable goes into the Secret, and the pod shows only its name", () => {
+    const fields = "environment: [Connection=Host=db;P=$PW, MODE=fast], env_file: more.env";
+    const { hidden, container } = convertService(fields, { "more.env": "odd[0]=y" });
+    expect(hidden).toEqual({ Connection: "Host=db;P=hunter2", MODE: "fast", BRAMBLE_SECRET_1: "y" });
+    expect(container.env).toMatchObject([
       { name: "odd[0]", value: "$(BRAMBLE_SECRET_1)" },
-      { name: "MODE", value: "fast" },
+      { name: "Connection", valueFrom: { secretKeyRef: { name: "db-environment", key: "Connection" } } },
+      { name: "MODE", valueFrom: { secretKeyRef: { key: "MODE" } } },
     ]);
   });
 
-  it("leaves the beginning of a command readable", () => {
-    const { hidden, container } = convertService("command: redis-server --save '' --requirepass=$PW");
-    expect(container.args).toEqual(["redis-server", "--save", "", "$(BRAMBLE_SECRET_1)"]);
-    expect(hidden).toEqual({ BRAMBLE_SECRET_1: "--requirepass=hunter2" });
+  it("in a command goes into the Secret word by word", () => {
+    const { hidden, container } = convertService("command: redis-server '' --requirepass=abc");
+    expect(container.args).toEqual(["$(BRAMBLE_SECRET_1)", "", "$(BRAMBLE_SECRET_2)"]);
+    expect(hidden).toEqual({ BRAMBLE_SECRET_1: "redis-server", BRAMBLE_SECRET_2: "--requirepass=abc" });
   });
 
-  it("makes a health check and a hook run in a shell, without output", () => {
-    const { hidden, container, notes } = convertService(
-      `healthcheck: {test: [CMD, ping, -p$PW]}, pre_stop: [{command: [save, all], environment: [AS=$QUOTED]}],
+  it("in a health check or a hook runs without output", () => {
+    const { hidden, container } = convertService(
+      `healthcheck: {test: [CMD, ping, -pabc]}, pre_stop: [{command: [save, all], environment: [AS=$QUOTED]}],
       labels: {bramble.io/before-copy: '["dump", "$PW"]'}`,
     );
     expect(container.readinessProbe.exec.command).toEqual(["/bin/sh", "-c", script("HEALTHCMD")]);
     expect(container.lifecycle.preStop.exec.command).toEqual(["/bin/sh", "-c", script("PRE_STOP_1")]);
     expect(hidden).toEqual({
-      BRAMBLE_SECRET_HEALTHCMD: "'ping' '-phunter2'",
+      BRAMBLE_SECRET_HEALTHCMD: "'ping' '-pabc'",
       BRAMBLE_SECRET_PRE_STOP_1: "export 'AS=it'\\''s'; 'save' 'all'",
-      BRAMBLE_SECRET_BEFORE_COPY: "'dump' 'hunter2'",
+      BRAMBLE_SECRET_BEFORE_COPY_CMD: "'dump' 'hunter2'",
     });
-    expect(notes.join()).toContain("this hook has a secret value, so it runs in /bin/sh");
   });
 
-  it("needs no shell if it is a port", () => {
-    const { container, notes } = convertService("healthcheck: {test: [CMD, /app, $WEB_PORT]}");
-    expect(container.readinessProbe.exec.command).toEqual(["/app", "81"]);
-    expect(notes).toEqual([]);
-  });
-
-  it("takes its label away, unless the fleet obeys that", () => {
+  it("of a label stays only if something in the fleet may read it", () => {
     const watchtower = "com.centurylinklabs.watchtower";
-    const labels = `widget.key=$PW, port=$WEB_PORT, ${watchtower}.enable=$OFF, ${watchtower}.lifecycle.pre-update=dump $PW`;
+    const labels = `widget.key=abc, prometheus.io/port=81, a.example/key=$PW, ${watchtower}.enable=$OFF, ${watchtower}.lifecycle.pre-update=dump`;
     const { annotations, notes } = convertService(`labels: [${labels}]`);
     expect(annotations).toEqual({
-      port: "81",
+      "widget.key": "(hidden)",
+      "prometheus.io/port": "81",
       [`${watchtower}.enable`]: "false",
-      [`${watchtower}.lifecycle.pre-update`]: "(secret)",
+      [`${watchtower}.lifecycle.pre-update`]: "(hidden)",
     });
     expect(notes.join()).toContain("compose.yaml:2: this label is left out");
   });
 
-  it("is quoted as it is written, and is named where it looks like a password but is a setting", () => {
+  it("from .env is quoted as it is written", () => {
     expect(() => convertService("read_only: $PW")).toThrow(
       'read_only is "$PW" with its variables: write true or false',
     );
-    expect(convertService("hostname: $DB_PASSWORD", { ".env": "DB_PASSWORD=x" }).notes).toEqual([
-      expect.stringContaining("DB_PASSWORD is not kept secret in services.db.hostname"),
-    ]);
   });
 
   it("stays in the ConfigMap to which the dashboard has moved it, with a warning", () => {

@@ -1,43 +1,47 @@
 /**
- * Moves the secret parts of a service's commands into its variables, which go into a Secret. A word of the command
- * becomes `$(NAME)`, which the board expands. Health checks and hooks have no such syntax, so a shell reads the variable.
+ * Moves a service's commands into its variables, which go into a Secret, because any word may be a password. A word of the
+ * command becomes `$(NAME)`, which the board expands. Health checks and hooks have no such syntax, so a shell reads the variable.
  */
 
 import { z } from "zod";
+import { runVariable, wordsSuffix } from "../../../../api/rules/secret-scripts.ts";
 import { configKey } from "../../../../api/validation/names.ts";
 import { jsonAs } from "../../../../lib/parse-json.ts";
 import { quoteForShell } from "../../../../lib/quote-for-shell.ts";
 import { mayStopCommandAnnotation } from "../../../rollouts/contract/busy/annotations.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "../../../volumes/contract/volume-names.ts";
-import { mustBeHidden } from "../load/secret-values.ts";
-import { checkWordsVariable, runVariable } from "../secret-scripts.ts";
 import { Value } from "../value.ts";
-import type { Conversion } from "./conversion.ts";
-import { listHookVariables } from "./hooks.ts";
 import { listLabelMaps } from "./stop-question.ts";
 
-export function moveSecretsToEnvironment(service: Value, conversion: Conversion): void {
+const addedPrefix = "BRAMBLE_SECRET_";
+
+/** Whether the converter has added the variable. */
+export function isAddedVariable(name: string): boolean {
+  return name.startsWith(addedPrefix);
+}
+
+export function moveSecretsToEnvironment(service: Value): void {
   // The name of such a variable cannot be the key of a Secret.
   const oddlyNamed = [...(service.get("environment")?.map() ?? [])].flatMap(([name, value]) =>
     configKey(name) === undefined ? [] : value,
   );
   const words = [...service.itemsAt("entrypoint"), ...service.itemsAt("command"), ...oddlyNamed];
-  for (const [index, word] of words.filter((each) => each.at.isSecret && each.text() !== "").entries())
-    word.data = `$(${addVariable(service, `BRAMBLE_SECRET_${index + 1}`, word, word.text())})`;
+  for (const [index, word] of words.filter((each) => each.text() !== "").entries())
+    word.data = `$(${addVariable(service, String(index + 1), word, word.text())})`;
   hideHealthCheck(service);
   for (const key of ["post_start", "pre_stop"])
     for (const [index, hook] of service.itemsAt(key).entries())
-      hideHook(service, hook, `BRAMBLE_SECRET_${key.toUpperCase()}_${index + 1}`, conversion);
-  for (const labels of ["labels", "annotations"].flatMap((key) => service.get(key) ?? [])) {
-    hideLabelCommand(service, labels.get(beforeCopyAnnotation), "BRAMBLE_SECRET_BEFORE_COPY");
-    hideLabelCommand(service, labels.get(afterCopyAnnotation), "BRAMBLE_SECRET_AFTER_COPY");
+      hideHook(service, hook, `${key.toUpperCase()}_${index + 1}`);
+  for (const labels of listLabelMaps(service)) {
+    hideLabelCommand(service, labels.get(beforeCopyAnnotation), "BEFORE_COPY");
+    hideLabelCommand(service, labels.get(afterCopyAnnotation), "AFTER_COPY");
+    hideLabelCommand(service, labels.get(mayStopCommandAnnotation), "MAY_STOP");
   }
-  for (const labels of listLabelMaps(service))
-    hideLabelCommand(service, labels.get(mayStopCommandAnnotation), "BRAMBLE_SECRET_MAY_STOP");
 }
 
-/** Returns `name`. */
-function addVariable(service: Value, name: string, { at }: Value, text: string): string {
+/** Returns the variable's whole name. */
+function addVariable(service: Value, ending: string, { at }: Value, text: string): string {
+  const name = addedPrefix + ending;
   if (service.get("environment") === undefined) service.set("environment", {});
   service.getRequired("environment").set(name, new Value(at, name, text));
   return name;
@@ -45,37 +49,38 @@ function addVariable(service: Value, name: string, { at }: Value, text: string):
 
 function hideHealthCheck(service: Value): void {
   const test = service.get("healthcheck", "test");
-  const [kind, ...words] = test?.items() ?? [];
-  const secret = words.find(mustBeHidden);
-  const hasShell = kind?.text() === "CMD-SHELL";
-  if (test === undefined || secret === undefined || !(hasShell || kind?.text() === "CMD")) return;
-  const texts = words.map((word) => word.text());
-  const name = hasShell
-    ? addVariable(service, "BRAMBLE_SECRET_HEALTHCHECK", secret, texts.join(" "))
-    : addVariable(service, checkWordsVariable, secret, quoteForShell(...texts));
+  const [kind, ...texts] = test?.items().map((word) => word.text()) ?? [];
+  if (test === undefined || texts.length === 0 || (kind !== "CMD-SHELL" && kind !== "CMD")) return;
+  const name =
+    kind === "CMD"
+      ? addVariable(service, `HEALTH${wordsSuffix}`, test, quoteForShell(...texts))
+      : addVariable(service, "HEALTHCHECK", test, texts.join(" "));
   test.data = test.withData(["CMD-SHELL", runVariable(name)]).data;
 }
 
-function hideHook(service: Value, hook: Value, name: string, conversion: Conversion): void {
+function hideHook(service: Value, hook: Value, ending: string): void {
   const command = hook.getRequired("command");
-  const variables = listHookVariables(hook, service).filter(([, value]) => mustBeHidden(value));
-  const secret = command.items().find(mustBeHidden) ?? variables[0]?.[1];
-  if (secret === undefined) return;
-  const texts = command.items().map((word) => word.text());
-  if (!/(^|\/)(ba|a)?sh$/.test(texts[0] ?? ""))
-    conversion.note(
-      command,
-      "this hook has a secret value, so it runs in /bin/sh: if the image has none, write the value into the Compose file",
-    );
-  const exports = variables.map(([key, value]) => `export ${quoteForShell(`${key}=${value.text()}`)}; `);
-  const script = runVariable(addVariable(service, name, secret, exports.join("") + quoteForShell(...texts)));
-  command.data = command.withData(["/bin/sh", "-c", script]).data;
-  for (const [key] of variables) hook.getRequired("environment").map().delete(key);
+  const assignments = listHookVariables(hook, service).map(([key, value]) => `${key}=${quoteForShell(value.text())} `);
+  const script = assignments.join("") + quoteForShell(...command.items().map((word) => word.text()));
+  const name = addVariable(service, `${ending}_${wordsSuffix}`, command, script);
+  command.data = command.withData(["/bin/sh", "-c", runVariable(name)]).data;
 }
 
-function hideLabelCommand(service: Value, label: Value | undefined, name: string): void {
-  if (label === undefined || !mustBeHidden(label)) return;
+/** A hook inherits the container's variables, so this leaves out the repeated ones. */
+function listHookVariables(hook: Value, service: Value): [string, Value][] {
+  return (hook.get("environment")?.entries() ?? []).filter(
+    ([name, value]) => value.data !== null && value.text() !== service.get("environment", name)?.text(),
+  );
+}
+
+function hideLabelCommand(service: Value, label: Value | undefined, ending: string): void {
+  if (label === undefined || label.text().trim() === "") return;
   const words = jsonAs(z.array(z.string()), label.text());
-  const script = words === undefined ? label.text() : quoteForShell(...words);
-  label.data = runVariable(addVariable(service, name, label, script));
+  if (words === undefined && /^\s*\[\s*"/.test(label.text()))
+    throw label.error(`${label.key} is no valid list: write it as JSON, such as ["sync", "/data"]`);
+  label.data = runVariable(
+    words === undefined
+      ? addVariable(service, ending, label, label.text())
+      : addVariable(service, `${ending}_${wordsSuffix}`, label, quoteForShell(...words)),
+  );
 }

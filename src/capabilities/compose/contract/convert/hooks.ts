@@ -1,30 +1,23 @@
 /** A service's `post_start`, `pre_stop` and `stop_signal`. */
 
 import { quoteForShell } from "../../../../lib/quote-for-shell.ts";
-import { isCredential } from "../load/secret-values.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
+import { type Fields, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 /** Returns the container's `lifecycle` field. */
-export function convertHooksAndSignal(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {
+export function convertHooksAndSignal(service: Value, pod: DraftPod): Fields | undefined {
   const signal = service.get("stop_signal");
   return omitIfEmpty({
-    postStart: convertHooks(service, "post_start", "postStart", pod, conversion),
-    preStop: convertHooks(service, "pre_stop", "preStop", pod, conversion),
+    postStart: convertHooks(service, "post_start", "postStart", pod),
+    preStop: convertHooks(service, "pre_stop", "preStop", pod),
     stopSignal: signal?.text() ? toSignalName(signal) : undefined,
   });
 }
 
 /** Kubernetes has one command with the container's own settings. The lifecycle annotation has anything beyond that. */
-function convertHooks(
-  service: Value,
-  key: string,
-  name: "postStart" | "preStop",
-  pod: DraftPod,
-  conversion: Conversion,
-): Fields | undefined {
-  const hooks = service.itemsAt(key).map((hook) => readHook(hook, service, conversion));
+function convertHooks(service: Value, key: string, name: "postStart" | "preStop", pod: DraftPod): Fields | undefined {
+  const hooks = service.itemsAt(key).map(readHook);
   const [first] = hooks;
   if (first === undefined) return undefined;
   const { command, ...settings } = first;
@@ -33,29 +26,14 @@ function convertHooks(
   return { exec: { command: hooks.length === 1 ? command : ["/bin/sh", "-c", script] } };
 }
 
-/** A hook inherits the container's variables, so this leaves out the repeated ones. */
-export function listHookVariables(hook: Value, service: Value): [string, Value][] {
-  return (hook.get("environment")?.entries() ?? []).filter(
-    ([name, value]) => value.data !== null && value.text() !== service.get("environment", name)?.text(),
-  );
-}
-
-function readHook(hook: Value, service: Value, conversion: Conversion) {
+function readHook(hook: Value) {
   const words = hook.getRequired("command").items();
-  const variables = listHookVariables(hook, service);
-  for (const [name, value] of variables)
-    if (isCredential(name, value.text()))
-      conversion.note(
-        value,
-        `everyone who may view the pod can read the hook's variable ${name}: move its value to .env, which keeps it in a Secret`,
-      );
   // Only `privileged: true` has no effect, and gets a warning.
   if (hook.map().get("privileged")?.asBoolean() === false) hook.get("privileged");
   return {
     command: words.map((word) => word.text()),
     user: hook.get("user")?.text() || undefined,
     workingDir: hook.get("working_dir")?.text() || undefined,
-    env: omitIfEmpty(variables.map(([name, value]) => `${name}=${value.text()}`)),
   };
 }
 

@@ -171,15 +171,14 @@ function showClaim(claim: string, { isGlobal }: DraftPod, board = "BOARD"): stri
   return isGlobal ? namePerBoardClaim(claim, board) : claim;
 }
 
-/** Warns of a volume that cannot be shared as written: a global service has one on each board, and any other has one in all. */
-export function warnOfDividedVolumes(pods: readonly DraftPod[], conversion: Conversion): void {
-  for (const pod of pods.filter(({ isGlobal }) => !isGlobal))
-    for (const claim of pod.claims) {
-      const global = pods.find((other) => other.perBoardClaims.has(claim));
+/** Refuses a volume that cannot be shared as written: a global service has one on each board, and any other has one in all. */
+export function refuseDividedVolumes(pods: readonly DraftPod[]): void {
+  for (const { main, claims } of pods.filter(({ isGlobal }) => !isGlobal))
+    for (const claim of claims) {
+      const global = pods.find((other) => other.perBoardClaims.has(claim))?.main.key;
       if (global !== undefined)
-        conversion.note(
-          pod.main,
-          `${pod.main.key} does not see what ${global.main.key} writes to ${claim}, because each board has its own for that global service: make both global, or neither`,
+        throw main.error(
+          `${main.key} would not see what ${global} writes to ${claim}, because each board has its own for that global service: make both global or neither, or give each a volume of its own`,
         );
     }
 }
@@ -208,7 +207,7 @@ function convertDriverVolume(mount: Mount, declared: Value): Fields | undefined 
   if (others.length > 0)
     conversion.note(
       options,
-      `the NFS options ${options.get("o")?.at.isSecret ? "other than addr and ro" : others.join(",")} have no effect: a PersistentVolume can have mountOptions`,
+      `the NFS options ${others.map((flag) => flag.split("=", 1)).join(",")} have no effect: a PersistentVolume can have mountOptions`,
     );
   const nfs = {
     server,
@@ -289,7 +288,6 @@ function mountHostPath({ value, mountPath, readOnly, pod, conversion }: Mount, p
       "Docker's socket makes this service root on its board. It sees only that board's containers, and Bramble undoes changes to them: remove the service if it updates or restarts containers",
     );
   if (!systemPath.test(path)) pod.dataPaths.set(path, value);
-  if (!systemPath.test(path) && !readOnly && !isEngineSocket(path)) conversion.writtenPaths.set(path, value);
   const propagation = value.get("bind", "propagation")?.text() ?? "";
   const isPrivileged = pod.services.every((service) => service.get("privileged")?.asBoolean());
   if (/shared/.test(propagation) && !isPrivileged)
@@ -329,19 +327,6 @@ function mountPathOfPod(mount: Mount, [first, ...others]: readonly Part[]): Fiel
       `with a template in the path, the options under bind apply only to ${folder}, and the rest of the path is created: mount that folder itself`,
     );
   return { ...mountHostPath(mount, folder), subPathExpr: toReferences([first.slice(folderLength), ...others]) };
-}
-
-/** Warns about host paths that services write to. One note covers all paths, because there may be dozens. */
-export function warnOfWrittenHostPaths(conversion: Conversion): void {
-  const paths = [...conversion.writtenPaths.keys()];
-  const [first] = conversion.writtenPaths.values();
-  if (first === undefined) return;
-  const shown = paths.slice(0, 3).join(", ") + (paths.length > 3 ? ` and ${paths.length - 3} more` : "");
-  conversion.project.notes.add(
-    first.at,
-    `the data in ${shown} is on one board only, with no copy, and by default in no backup: list such paths in spec.hostPaths of a BackupSchedule, or use named volumes`,
-    { isAdvice: true },
-  );
 }
 
 /** Mounts a path from another machine than the pod's board: files become a Secret, and data goes in a claim. */

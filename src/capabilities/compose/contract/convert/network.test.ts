@@ -78,3 +78,13 @@ it("accepts a service that has the name of another one's address", () => {
   expect(find("Service", "mail-address").spec).toMatchObject({ clusterIP: "None" });
   expect(find("Service", "mail--address").spec).toMatchObject({ selector: { "app.kubernetes.io/name": "mail" } });
 });
+
+it("opens only those ports to the internet for which the file names all addresses", () => {
+  const { all } = converted(`services: {web: {image: web, ports: ["81:80", "0.0.0.0:444:443", "[::]:445:445"]}}`);
+  const balancers = all.filter(({ spec }) => spec?.type === "LoadBalancer").map(({ spec }) => spec);
+  expect(balancers).toMatchObject([
+    { ports: [{ port: 81 }] },
+    { ports: [{ port: 444 }, { port: 445 }], loadBalancerSourceRanges: ["0.0.0.0/0"] },
+  ]);
+  expect(balancers[0].loadBalancerSourceRanges).toBeUndefined();
+});

@@ -18,9 +18,9 @@ it("makes a global service's named volume a claim of each board, which begins wi
   expect(notes).toEqual([]);
 });
 
-it("says that a replicated service does not share such a volume", () => {
-  const { notes } = converted(`services: {db: ${global("a:/a")}, dump: {image: b, volumes: [a:/a]}}\nvolumes: {a: }`);
-  expect(notes).toEqual([expect.stringContaining("dump does not see what db writes to a")]);
+it("refuses a replicated service that expects to share such a volume", () => {
+  const divided = `services: {db: ${global("a:/a")}, dump: {image: b, volumes: [a:/a]}}\nvolumes: {a: }`;
+  expect(() => converted(divided)).toThrow("dump would not see what db writes to a");
 });
 
 it("finds no abandoned data when a folder of 0.9.0 becomes the claim, but does when the service stops being global", () => {

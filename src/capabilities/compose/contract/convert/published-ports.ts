@@ -1,6 +1,7 @@
 /** Converts the published ports of Compose services to Services and host ports. */
 
 import { shareAddressAnnotation } from "../../../../api/services/balancer-annotations.ts";
+import { allClients } from "../../../../api/services/board-service.ts";
 import { hostPortsMax, markedPortsMax } from "../../../../api/services/port-limits.ts";
 import type { Value } from "../value.ts";
 import type { Conversion, Fields } from "./conversion.ts";
@@ -17,6 +18,8 @@ export interface Port {
   readonly protocol: "UDP" | "SCTP" | undefined;
   /** The host address to listen on, or undefined for all addresses. */
   readonly address: string | undefined;
+  /** Whether the file names all addresses, as `0.0.0.0` or `[::]`, and so asks for clients from the internet. */
+  readonly isPublic: boolean;
   readonly isHostMode: boolean;
 }
 
@@ -57,12 +60,14 @@ function readPort(value: Value): Port {
   // Ignored: both keys only describe the port.
   for (const key of ["name", "app_protocol"]) value.get(key);
   const address = value.get("host_ip")?.text() ?? "";
+  const isPublic = address === "0.0.0.0" || address === "::";
   return {
     value,
     target,
     published: Number.parseInt(value.get("published")?.text() ?? "", 10) || undefined,
     protocol: written === "udp" ? "UDP" : written === "sctp" ? "SCTP" : undefined,
-    address: ["", "0.0.0.0", "::"].includes(address) ? undefined : address,
+    address: isPublic ? undefined : address || undefined,
+    isPublic,
     isHostMode: value.get("mode")?.text() === "host",
   };
 }
@@ -107,10 +112,10 @@ export function publishPorts(
       "the service may run on another board, and then does not answer at localhost here: use sudo, or name this board with --board",
     );
   const limited = hostPorts.map((port) => (balanced.includes(port) ? spareIngressPort(port) : port));
-  return limited.map(({ target, published = target, address, protocol }) => ({
+  return limited.map(({ target, published = target, address, isPublic, protocol }) => ({
     containerPort: target,
     hostPort: published,
-    hostIP: address,
+    hostIP: address ?? (isPublic ? "0.0.0.0" : undefined),
     protocol,
   }));
 }
@@ -151,9 +156,12 @@ function addPortServices(
   conversion: Conversion,
 ): void {
   const isBalancer = type === "LoadBalancer";
-  const groups = Map.groupBy(ports, (_, index) => Math.floor(index / markedPortsMax));
-  const isShared = isBalancer && groups.size > 1;
-  for (const [index, group] of groups)
+  const groups = [false, true].flatMap((wanted) => {
+    const same = ports.filter(({ isPublic }) => (isBalancer && isPublic) === wanted);
+    return [...Map.groupBy(same, (_, index) => Math.floor(index / markedPortsMax)).values()];
+  });
+  const isShared = isBalancer && groups.length > 1;
+  for (const [index, group] of groups.entries())
     addService(
       pod,
       `${isBalancer ? "-ports" : "-any-ports"}${index === 0 ? "" : `-${index + 1}`}`,
@@ -161,6 +169,7 @@ function addPortServices(
       {
         type,
         allocateLoadBalancerNodePorts: isBalancer ? false : undefined,
+        loadBalancerSourceRanges: isBalancer && group[0]?.isPublic ? [allClients] : undefined,
         internalTrafficPolicy: isBalancer && servesOwnBoard(pod) ? "Local" : undefined,
         // Docker also forwards to an unhealthy container. With several replicas, prefer the healthy ones.
         publishNotReadyAddresses: pod.replicas <= 1 || undefined,

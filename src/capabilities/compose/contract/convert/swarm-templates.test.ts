@@ -49,8 +49,8 @@ it.each([
   "{{ value_json.Node.Hostname | int }}",
   '{{"'.repeat(50_000),
 ])("leaves the braces of other programs alone: %#", (text) => {
-  const { spec, notes, changes } = run({ environment: { FORMAT: text } });
-  expect(spec.containers[0].env).toEqual([{ name: "FORMAT", value: text }]);
+  const { find, notes, changes } = run({ environment: { FORMAT: text } });
+  expect(find("Secret", "meter-environment").data).toEqual({ FORMAT: btoa(text) });
   expect(notes).toEqual([]);
   expect(changes.join()).not.toContain("Swarm");
 });
@@ -66,10 +66,13 @@ it("keeps the rest of a secret value out of the workload", () => {
 });
 
 it("gives each service its own values for a shared anchor", () => {
-  const { template } = converted(`services:
+  const { find } = converted(`services:
   a: {image: a, environment: &shared {NAME: "{{.Service.Name}}.{{.Task.Slot}}"}}
   b: {image: a, environment: *shared}`);
-  expect(["a", "b"].map((app) => template(app).spec.containers[0].env[0].value)).toEqual(["home_a.1", "home_b.1"]);
+  expect(["a", "b"].map((app) => atob(find("Secret", `${app}-environment`).data.NAME))).toEqual([
+    "home_a.1",
+    "home_b.1",
+  ]);
 });
 
 it.each([

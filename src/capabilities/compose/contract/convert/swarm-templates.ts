@@ -6,7 +6,6 @@ import { envVarName } from "../../../../api/validation/names.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
 import { fleetFilesRules } from "../earlier-rules.ts";
-import { isCredential, mustBeHidden } from "../load/secret-values.ts";
 import { podFieldPaths } from "../pod-fields.ts";
 import { Value } from "../value.ts";
 import type { Conversion, Fields } from "./conversion.ts";
@@ -101,8 +100,7 @@ function collectValues(service: Value, pod: DraftPod, conversion: Conversion): T
     },
     readLabel(key) {
       const label = service.get("deploy", "labels")?.map().get(key);
-      if (label === undefined || !mustBeHidden(label))
-        return { part: label?.text() ?? ownValue(stackLabels, key) ?? "" };
+      if (label === undefined || !label.at.isSecret) return { part: label?.text() ?? ownValue(stackLabels, key) ?? "" };
       return { problem: "the template of a label with a secret value stays text: use that label's variable directly" };
     },
   };
@@ -119,7 +117,7 @@ function describeSlot({ replicas }: DraftPod): Meaning {
 
 /**
  * Returns the container's `env` for the variables that differ among pods, and for the fields that they and `mounts` refer to.
- * Takes those variables out of the model. The texts of a secret one stay there as variables of their own.
+ * Takes those variables out of the model. Their texts stay there as variables of their own.
  */
 export function takeTemplateVariables(service: Value, mounts: readonly Value[], { templates }: Conversion): Fields[] {
   const environment = service.get("environment")?.map() ?? new Map<string, Value>();
@@ -129,7 +127,7 @@ export function takeTemplateVariables(service: Value, mounts: readonly Value[], 
   const hide = ({ at }: Value, text: string) => {
     secretCount += 1;
     const name = `BRAMBLE_SECRET_TEXT_${secretCount}`;
-    environment.set(name, new Value({ ...at, isSecret: true }, name, text));
+    environment.set(name, new Value(at, name, text));
     return `$(${name})`;
   };
   for (const [name, value] of [...environment]) {
@@ -141,10 +139,7 @@ export function takeTemplateVariables(service: Value, mounts: readonly Value[], 
       variables.push({ name, valueFrom: { fieldRef: { fieldPath: podFieldPaths[first.field] } } });
       continue;
     }
-    const isSecret = value.at.isSecret || isCredential(name, value.text());
-    const texts = parts.map((part) =>
-      isSecret && typeof part === "string" ? hide(value, part) : toReferences([part]),
-    );
+    const texts = parts.map((part) => (typeof part === "string" ? hide(value, part) : toReferences([part])));
     variables.push({ name, value: texts.join("") });
     referred.push(...parts);
   }

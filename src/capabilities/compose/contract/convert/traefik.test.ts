@@ -68,3 +68,25 @@ it.each([
 ])("follows Traefik's own setting %j", (traefik, protections) => {
   expect(convert([site, "routers.a.entrypoints=websecure", users], traefik).protections).toEqual(protections);
 });
+
+const staticYaml = "entryPoints: {web: {http: {middlewares: [users@file]}}}\nproviders: {file: {directory: /dynamic}}";
+const staticToml =
+  '[entryPoints.web.http]\nmiddlewares = ["users@file"]\n[providers.file]\nfilename = "/dynamic/a.yml"';
+const dynamic = { "dynamic/a.yml": "http: {middlewares: {users: {basicAuth: {users: ['anna:hash']}}}}" };
+
+it.each([
+  ["a YAML file", "./t.yml:/etc/traefik/traefik.yml", { "t.yml": staticYaml, ...dynamic }, "basic"],
+  ["a TOML file in a folder", "./conf:/etc/traefik", { "conf/traefik.toml": staticToml, ...dynamic }, "basic"],
+  ["a file whose middleware is unknown", "./t.yml:/traefik.yml", { "t.yml": staticYaml }, "closed"],
+  ["a broken file", "./t.yml:/traefik.yml", { "t.yml": "entryPoints: [" }, "closed"],
+  ["a file on another machine", "/opt/traefik:/etc/traefik", {}, "closed"],
+  ["a file without a middleware", "./t.yml:/traefik.yml", { "t.yml": "api: {}" }, "open"],
+])("protects a site as Traefik's entry point does in %s", (_, mount, files, expected) => {
+  const volumes = ["/var/run/docker.sock:/var/run/docker.sock", "./dynamic:/dynamic", mount];
+  const web = { image: "web", expose: [80], labels: ["traefik.http.routers.a.rule=Host(`a.example`)"] };
+  const compose = JSON.stringify({ services: { traefik: { image: "traefik:3", volumes }, web } });
+  const ingress = converted({ "compose.yaml": compose, ...files }).all.find(({ kind }) => kind === "Ingress");
+  const annotations = ingress.metadata.annotations ?? {};
+  const isClosed = "traefik.ingress.kubernetes.io/router.middlewares" in annotations;
+  expect(isClosed ? "closed" : (annotations["ingress.bramble.io/auth-type"] ?? "open")).toBe(expected);
+});

@@ -11,7 +11,7 @@ import { splitLabel, TraefikLabels } from "./traefik-labels.ts";
 import { type Middlewares, mayRestrictAccess, readMiddlewares } from "./traefik-middlewares.ts";
 import { parseRouterRule, type Route } from "./traefik-rule.ts";
 import {
-  listEntryPointMiddlewares,
+  listEntryPointValues,
   needsEnableLabel,
   plainEntryPoint,
   readTraefikSettings,
@@ -55,7 +55,10 @@ export function isRedundantTraefik(service: Value, services: readonly Value[]): 
 
 export function addIngresses(pods: readonly DraftPod[], conversion: Conversion): void {
   const { services } = conversion.project;
-  const traefik = readTraefikSettings(services.find((service) => isRedundantTraefik(service, services)));
+  const traefik = readTraefikSettings(
+    services.find((service) => isRedundantTraefik(service, services)),
+    conversion,
+  );
   const project = new Map(services.map((service) => [service, new TraefikLabels(service)]));
   const sites = pods.flatMap((pod) =>
     pod.services.map((service) => ({
@@ -66,7 +69,7 @@ export function addIngresses(pods: readonly DraftPod[], conversion: Conversion):
       conversion,
     })),
   );
-  for (const site of sites) addSite(site, [...project.values()]);
+  for (const site of sites) addSite(site, [...project.values(), ...traefik.middlewares]);
   for (const { labels } of sites)
     for (const [key, value] of labels.listUnused())
       conversion.note(value, `traefik.${key} has no effect: ${findRemedy(key)}`);
@@ -131,8 +134,10 @@ function readRouter(name: string, site: Site, project: readonly TraefikLabels[])
   const hasTls = labels.namesBelow(`http.routers.${name}.tls.`).length > 0 || /^(true|)$/i.test(tls?.text() ?? "no");
   const points = splitLabel(entryPoints);
   const isSecure = hasTls || (points.length > 0 && points.every((point) => secureEntryPoint.test(point)));
-  const names = [...listEntryPointMiddlewares(traefik, points, isSecure), ...splitLabel(list)];
-  const middlewares = withTlsOptions(readMiddlewares(names, project, paths), get("tls.options"));
+  const names = [...listEntryPointValues(traefik, "middlewares", points, isSecure), ...splitLabel(list)];
+  const converted = readMiddlewares(names, project, paths);
+  const options = [get("tls.options")?.text() ?? "", ...listEntryPointValues(traefik, "tls.options", points, isSecure)];
+  const middlewares = { ...converted, guards: [...converted.guards, ...traefik.guards, ...nameTlsGuards(options)] };
   const written = { name, rule, backend, isSecure, certificateResolver, middlewares };
   const leaveOut = (at: Value, text: string) => {
     conversion.note(at, text);
@@ -165,9 +170,8 @@ function readRouter(name: string, site: Site, project: readonly TraefikLabels[])
 }
 
 /** Traefik's TLS options are in its own files, and may demand a certificate from each visitor. */
-function withTlsOptions(middlewares: Middlewares, options: Value | undefined): Middlewares {
-  const name = options?.text() || "default";
-  return name === "default" ? middlewares : { ...middlewares, guards: [...middlewares.guards, `tls.options=${name}`] };
+function nameTlsGuards(options: readonly string[]): string[] {
+  return options.filter((name) => !/^(default(@file)?)?$/.test(name)).map((name) => `tls.options=${name}`);
 }
 
 function warnOfMiddlewares({ name, rule, middlewares }: Router, { labels, conversion }: Site): void {

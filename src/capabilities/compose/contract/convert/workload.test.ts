@@ -83,13 +83,6 @@ it.each([
   expect(container.lifecycle).toEqual({ stopSignal });
 });
 
-it("keeps a service's credential out of its hook's annotation, and warns of the hook's own", () => {
-  const { find, notes } = convert(`a: {image: a, environment: [DB_PASS=hunter],
-    post_start: [{command: seed, environment: [DB_PASS=hunter, TOKEN=own, MODE=fast]}]}`);
-  expect(JSON.stringify(find("Deployment", "a"))).not.toContain("hunter");
-  expect(notes).toEqual([expect.stringContaining("can read the hook's variable TOKEN")]);
-});
-
 it("warns of the labels of Swarm's own tools, which do not see them here", () => {
   const { notes } = convert("a: {image: a, deploy: {labels: [swarm.cronjob.enable=true]}}");
   expect(notes).toEqual([expect.stringContaining("use that program's own settings")]);

@@ -12,9 +12,7 @@ import { devicePrefix } from "../../../devices/contract/device-names.ts";
 import { contentAnnotation } from "../../../rollouts/contract/annotations.ts";
 import { questionAnnotations } from "../../../rollouts/contract/busy/annotations.ts";
 import { appNameLabel } from "../annotations.ts";
-import { secretByOriginRules } from "../earlier-rules.ts";
 import { lifecycleAnnotation, restartsWithAnnotation } from "../lifecycle.ts";
-import { mustBeHidden } from "../load/secret-values.ts";
 import { parseDurationSeconds } from "../units.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
@@ -188,18 +186,24 @@ function noteWatchtowerLabel(key: string, value: Value, conversion: Conversion):
   else if (instruction.report !== undefined) conversion.note(value, describeInstruction(instruction));
 }
 
-/** Returns a label's text, or undefined if it is secret. The labels that the fleet obeys are settings. */
+/**
+ * Returns a label's text as viewers may see it, or undefined if it must be left out. Only a name with a prefix, such as
+ * `prometheus.io/port`, has a reader in the fleet. Any other label may have a password, so only its name stays.
+ */
 function readLabel(key: string, value: Value): string | undefined {
-  if (!mustBeHidden(value) || /(^|\.)bramble\.io\//.test(key)) return value.text();
-  if (!key.startsWith(watchtowerPrefix)) return undefined;
+  if (/(^|\.)bramble\.io\//.test(key)) return value.text();
+  if (key.includes("/")) return value.at.isSecret ? undefined : value.text();
   // The fleet does not run Watchtower's commands, but holds back the updates of a service that has one.
-  return key.includes(".lifecycle.") ? "(secret)" : value.text();
+  const isObeyed = key.startsWith(watchtowerPrefix) && !key.includes(".lifecycle.");
+  return isObeyed || value.text() === "" ? value.text() : "(hidden)";
 }
 
 /** Converts labels to annotations, except Traefik's, which have become an Ingress. */
 function labelsToAnnotations(labels: Value | undefined, conversion: Conversion): [string, string][] {
   return (labels?.entries() ?? []).flatMap(([key, value]): [string, string][] => {
-    if (/^traefik\./i.test(key) || (key.startsWith(devicePrefix) && value.text() === "")) return [];
+    // In a list, the name of a label without a value may come from a variable.
+    const isLeftOut = value.text() === "" && (key.startsWith(devicePrefix) || value.at.isSecret);
+    if (/^traefik\./i.test(key) || isLeftOut) return [];
     const text = readLabel(key, value);
     if (text === undefined) {
       const why = "everybody who may view the service could read its secret value";
@@ -207,7 +211,6 @@ function labelsToAnnotations(labels: Value | undefined, conversion: Conversion):
         value,
         `this label is left out, because ${why}: to keep it, write the value into the Compose file`,
       );
-      conversion.noteChange(value, "this label is now left out, because it has a secret value", secretByOriginRules);
       return [];
     }
     if (key.startsWith(watchtowerPrefix)) noteWatchtowerLabel(key, value.withData(text), conversion);

@@ -1,6 +1,5 @@
 /** Normalizes each key of a service to its long form with absolute paths, which simplifies merging and reading. */
 
-import { splitShellWords } from "../../../../lib/split-shell-words.ts";
 import type { Notes } from "../notes.ts";
 import { resolvePath } from "../project-files.ts";
 import { Value } from "../value.ts";
@@ -132,15 +131,12 @@ function normalizeKeyValues(values: Value): Value {
 function normalizeCommand(command: Value, notes: Notes): Value {
   if (command.isList) return command.withData(command.items().map((word) => word.withData(word.text())));
   const { words, rest } = splitCommand(command);
-  const { file, line, isSecret, written = "" } = command.at;
-  const end = isSecret ? "its first shell operator" : JSON.stringify(rest.slice(0, 20));
   if (rest !== "")
-    notes.add(command.at, `${command.key} ends before ${end}, because no shell runs it: write sh -c '…'`);
-  // The words before the first variable are not secret. The last one of this part may go on after it.
-  const plainCount = splitShellWords(`${written.split("$", 1).join()}$`).words.length - 1;
-  return command.withData(
-    words.map((word, index) => (index < plainCount ? new Value({ file, line }, command.key, word) : word)),
-  );
+    notes.add(
+      command.at,
+      `${command.key} ends before its first shell operator, because no shell runs it: write sh -c '…'`,
+    );
+  return command.withData(words);
 }
 
 /** Normalizes the entries to `name=address`. */

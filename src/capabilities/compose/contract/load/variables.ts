@@ -33,20 +33,19 @@ export function assignVariable(value: Value, { text, isSecret, isEncrypted }: Va
 
 /** Interpolates a text. The result is secret if the text or one of its variables is. */
 function expandText(written: string, variables: Variables, at: Place, notes: Notes): Variable {
-  const names = new Set<string>();
+  let isSecret = at.isSecret === true;
   const encrypted = new Set<string>();
   const lookUp = (name: string) => {
     const variable = variables(name);
-    if (variable?.isSecret) for (const each of [name, ...(variable.secretNames ?? [])]) names.add(each);
+    isSecret ||= variable?.isSecret === true;
     if (variable?.isEncrypted) for (const each of [name, ...(variable.encryptedNames ?? [])]) encrypted.add(each);
     return variable?.text;
   };
   const text = interpolate(written, lookUp, at, notes);
   return {
     text,
-    isSecret: at.isSecret || names.size > 0,
+    isSecret,
     isEncrypted: at.isEncrypted || encrypted.size > 0,
-    secretNames: [...names],
     encryptedNames: [...encrypted],
   };
 }

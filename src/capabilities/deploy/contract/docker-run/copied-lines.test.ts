@@ -184,30 +184,6 @@ it("gives typed folders volumes of their own, and renames none of an existing ap
   expect(listSources(edited)).toEqual([expect.stringMatching(/^web-a-b-\w+$/), "web-a-b", "web-a-b"]);
 });
 
-it.each([
-  ["DB_PW=hunter2", true],
-  ["ROOTPW=hunter2", true],
-  ["WIFI_PSK=hunter2", true],
-  ["DB=Host=db;Password=hunter2", true],
-  ["DB=Server=db; Pwd = hunter2;", true],
-  ["DB=host=db password=hunter2", true],
-  ["DB=jdbc:mysql://db/shop?user=me&password=hunter2", true],
-  ["DB=postgres://me:hunter2@db/shop", true],
-  ["DB=postgres://me:hun/ter2@db/shop", true],
-  ["DB=me:hunter2@tcp(db:3306)/shop", true],
-  ["OPTIONS=-Ddb.password=hunter2", true],
-  ['SETTINGS={"apiKey": "hunter2"}', true],
-  ["PWM_PIN=18", false],
-  ["DB_PW_FILE=/run/secrets/db", false],
-  ["DB=Host=db;Port=5432", false],
-  ["URL=https://shop.org:8443/@me", false],
-])("keeps %s from the workload: %s", (variable, isSecret) => {
-  const { compose, secrets } = writeCompose(check(readDockerRun(`docker run -e '${variable}' web`).fields));
-  const { template } = converted({ "compose.yaml": compose, "secrets.env": secrets }, { namespace: "default" });
-  const plainValues = template("web").spec.containers[0].env?.map(({ value }: { value?: string }) => value) ?? [];
-  expect(plainValues).toEqual(isSecret ? [] : [variable.replace(/^\w+=/, "")]);
-});
-
 it("keeps what looks like a prompt within a value of several lines", () => {
   const readValues = (line: string) => readDockerRun(line).fields.variables.map(({ value }) => value);
   expect(readValues("docker run -e 'MOTD=Note:\n> quoted\n$ 5' web")).toEqual(["Note:\n> quoted\n$ 5"]);

@@ -5,7 +5,6 @@ import { toKubernetesName } from "../../../compose/contract/convert/conversion.t
 import { webPorts } from "../choose-ports.ts";
 import { asKeys, asList, toLiteral } from "../compose-data.ts";
 import { chooseApplicationName, type ImageForm, type PortRow } from "../image-form.ts";
-import { looksSecret } from "../looks-secret.ts";
 import { readService } from "../read-service.ts";
 import { checkImage } from "./check-image.ts";
 import { describeDoubt, type Word } from "./doubts.ts";
@@ -89,8 +88,9 @@ export function readDockerRun(text: string): PastedLine {
     isGradual: _g,
     ...form
   } = readService(name, service);
-  const variables = form.variables.map((row) => ({ ...row, isSecret: looksSecret(row.name, row.value) }));
   const ports = form.ports.map((row) => spareWebPort(row, note));
+  // Any of them may be a password, which does not belong in a file that people share.
+  const variables = form.variables.map((row) => ({ ...row, isSecret: true }));
   return { fields: { ...form, variables, ports }, notes: [...notes] };
 }
 

@@ -29,6 +29,15 @@ const hints: ReadonlyMap<number, string> = new Map([
   [410, addressHint],
 ]);
 
+/** How the body of a success begins, if it has one. A captive portal answers every request with 200 and a page. */
+const successForms: Partial<Record<ReceiverType, RegExp>> = {
+  ntfy: /^\{.*"(id|event)"\s*:/s,
+  discord: /^\{.*"id"\s*:/s,
+  slack: /^(ok$|\{\s*"ok"\s*:\s*true)/,
+  telegram: /^\{\s*"ok"\s*:\s*true/,
+  alertmanager: /^\{\s*"status"\s*:\s*"success"/,
+};
+
 /** The errors of Discord (`message`, `retry_after`) and of Telegram (the rest). Slack's error is a plain word. */
 const chatErrorSchema = z.object({
   message: z.string().optional(),
@@ -41,14 +50,18 @@ type ChatError = z.infer<typeof chatErrorSchema>;
 export function readOutcome(type: ReceiverType, destination: Destination, answer: WebAnswer, nowMs: number): Outcome {
   const { status, location, resetAfter } = answer;
   const isChat = isChatType(type);
-  if (status >= 200 && status < 300)
+  if (status >= 200 && status < 300) {
+    const body = answer.body?.trim() ?? "";
+    if (body !== "" && successForms[type]?.test(body) === false)
+      return { cause: `its answer is not that of ${type}, and may be a network's sign-in page: ${addressHint}` };
     return isChat ? { pauseMs: Math.max(chatPauseMs, toPauseMs(Number(resetAfter)) ?? 0) } : {};
+  }
   if (status >= 300 && status < 400) {
     // Show only the origin, because the redirect's path may contain a secret.
     const host = URL.parse(location ?? "")?.origin ?? "another path";
     return { cause: `it redirects to ${host}, which is not followed: name the final address` };
   }
-  const error = isChat ? (jsonAs(chatErrorSchema, answer.errorBody) ?? { message: answer.errorBody?.trim() }) : {};
+  const error = isChat ? (jsonAs(chatErrorSchema, answer.body) ?? { message: answer.body?.trim() }) : {};
   const cause = describeFailure(status, error, destination);
   const pauseMs = findAskedPauseMs(answer, error, nowMs);
   if (pauseMs !== undefined) return { cause, pauseMs };

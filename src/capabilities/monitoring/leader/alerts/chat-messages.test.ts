@@ -112,7 +112,7 @@ it.each<[Chat, Record<string, string>, object]>([
 it("Discord gets no message while its bucket of requests is empty", async () => {
   const { set, pass, state, heard } = await openChat("discord");
   const headers = { "x-ratelimit-remaining": "0", "x-ratelimit-reset-after": "59.5" };
-  state.answer = (response) => response.writeHead(200, headers).end("{}");
+  state.answer = (response) => response.writeHead(200, headers).end('{"id":"1"}');
   set(offline("shed"));
   await pass(15, 15);
   set();

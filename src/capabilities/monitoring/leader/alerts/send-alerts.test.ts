@@ -331,6 +331,18 @@ describe("a receiver", () => {
     expect(lives).toEqual([300_000]);
   });
 
+  it("behind a captive portal is tried again, until ntfy itself answers", async () => {
+    const { set, pass, state, heard, failure } = await openAlertBench({ type: "ntfy" });
+    state.answer = (response) => response.end("<html>Please sign in</html>");
+    set(offline("shed"));
+    await pass(25);
+    expect(await failure()).toContain("its answer is not that of ntfy");
+    const swallowed = heard.length;
+    state.answer = (response) => response.end('{"id":"a1","event":"message"}');
+    await pass(600, 30);
+    expect(heard).toHaveLength(swallowed + 1);
+  });
+
   it("of ntfy gets text as text, with the token of its Secret however that was saved", async () => {
     const { fleet, set, pass, heard, patch, receiver } = await openAlertBench({ type: "ntfy", secretName: "phone" });
     await patch({ metadata: { annotations: { [testAnnotation]: "1" } } });

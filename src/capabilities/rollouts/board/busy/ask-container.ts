@@ -1,6 +1,8 @@
 /** Asks a pod's container once whether it may stop. Only a clear yes is one. */
+
 import type { AgentContext } from "../../../../agent/agent-context.ts";
 import { label, observePod } from "../../../../agent/pod/observed-pod.ts";
+import { execCommand } from "../../../../agent/pod/secret-command.ts";
 import { fetchHttpStatus } from "../../../../agent/probes/probe-action.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { endsWithin } from "../../../../lib/clock.ts";
@@ -59,7 +61,8 @@ async function ask(pod: Pod, { container: name, action }: StopQuestion, context:
   const container = pod.spec.containers.find((each) => each.name === name);
   if (running === undefined || container === undefined) return { reason: "NotRunning", message: "does not run" };
   await paused.whenResumed(running.id);
-  if ("command" in action) return readExitCode((await runtime.exec(running.id, action.command, answerMsMax)).exitCode);
+  if ("command" in action)
+    return readExitCode((await execCommand(context, { ...running, pod }, action.command, answerMsMax)).exitCode);
   const address = pod.spec.hostNetwork === true ? context.board().hostAddress : addresses.addressOf(uid);
   const target = { container, containerId: running.id, address };
   const status = await fetchHttpStatus({ ...action, scheme: "HTTP" }, target, AbortSignal.timeout(answerMsMax));

@@ -2,7 +2,7 @@
 
 import { timeZoneAnnotation } from "../../../../api/board-labels.ts";
 import type { Node } from "../../../../api/kinds/node.ts";
-import { isTimeZone, type TimeZones } from "../../../../api/rules/cron-job/time-zone.ts";
+import { knownZoneOrUtc, type TimeZones } from "../../../../api/rules/cron-job/time-zone.ts";
 import type { RolloutHours } from "../hours.ts";
 import { checkTimeWindow } from "../next-version.ts";
 
@@ -21,10 +21,7 @@ export function createHoursCheck(
   return (node) => {
     const name = hours.timeZone ?? node?.metadata.annotations?.[timeZoneAnnotation] ?? "UTC";
     if (!byZone.has(name))
-      byZone.set(
-        name,
-        checkTimeWindow(purpose, hours, { nowMs, zone: zones(isTimeZone(name) ? name : "UTC") })?.message,
-      );
+      byZone.set(name, checkTimeWindow(purpose, hours, { nowMs, zone: zones(knownZoneOrUtc(name)) })?.message);
     return byZone.get(name);
   };
 }

@@ -2,6 +2,7 @@
 
 import type { ObjectChange } from "../../../../api/requests/object-change.ts";
 import { planWorkloadChange } from "../../../../api/requests/object-change.ts";
+import { findGroup } from "../../../../api/rules/applications/application-ref.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { sourceAnnotation } from "../../../../api/rules/manifests/plan-prune.ts";
 import {
@@ -70,14 +71,15 @@ function decideNewVariable(
   edit: VariableEdit,
   text: string,
 ): VariableDecision {
-  const kind = edit.isSecret ? "Secret" : "ConfigMap";
+  // A viewer reads no variable of a Compose service.
+  const kind = edit.isSecret || findGroup(object.metadata)?.type === "compose" ? "Secret" : "ConfigMap";
   // Other objects in `envFrom` may be shared with other applications.
   const own = container.envFrom
     ?.filter(({ prefix }) => !prefix)
     .map(readWholeReference)
     .find((ref) => ref.kind === kind && ref.name === object.metadata.name);
   if (own !== undefined) return { stored: { ref: own, key: edit.name } };
-  if (edit.selector === allBoards && !edit.isSecret) return { source: { value: escapeDollars(text) } };
+  if (edit.selector === allBoards && kind !== "Secret") return { source: { value: escapeDollars(text) } };
   return referToOwnObject(object, edit, kind);
 }
 

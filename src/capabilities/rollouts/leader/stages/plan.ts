@@ -4,11 +4,13 @@ import { describeFailure, withChangedValues } from "../../contract/failure-text.
 import type { RolloutFailure, RolloutStatus } from "../../contract/rollout-state.ts";
 import {
   type Cause,
+  countRestarts,
   findMemberFailure,
   findNotReadyCause,
   findUnfetchedImages,
   type Member,
 } from "../../contract/stages/member.ts";
+import { stageWaitSeconds } from "../../contract/stages/stages.ts";
 import { oneStage } from "../../contract/stages/terms.ts";
 import { isVerdictOfBoard } from "../../contract/trial.ts";
 import { evaluateStages, type RolloutSnapshot } from "./workload-stages.ts";
@@ -67,17 +69,38 @@ function planVersionUnderTest(snapshot: RolloutSnapshot): RolloutPlan {
   const deadlineMs = terms.deadlineSeconds * 1000;
   const late = members.filter((member) => !failing.has(member.name) && findNotReadyCause(member, version));
   const deadlinesMs = late.map(({ name }) => deadlineMs - (times.get(name)?.lateMs ?? 0)).filter((ms) => ms > 0);
-  if (walk.type === "waits")
+  if (walk.type === "waits") {
+    const proofMs = measureUntilProven(snapshot, walk.stages.at(-1)?.name, failing);
     return {
-      status: { ...base, phase: "Progressing", ...walk.wait },
+      status: { ...base, phase: "Progressing", ...walk.wait, ...(proofMs === 0 && { hasLasted: true }) },
       found,
-      recheckMs: shortestWaitMs([walk.recheckMs, ...deadlinesMs]),
+      recheckMs: shortestWaitMs([walk.recheckMs, proofMs || undefined, ...deadlinesMs]),
     };
+  }
   // Without automatic rollback, the failed pods stay for inspection.
   if (!terms.goesBack) for (const { failure } of found) failure.returnsTo = undefined;
   const [first = own[0]] = own.filter(({ member }) => walk.failed.has(member));
   const message = first && describeFailure(first, own.length - 1);
   return { status: { ...base, phase: "Stopped", message, needsAttention: true }, found, recheckMs: undefined };
+}
+
+/**
+ * The time until a command may report a success; undefined for a first version, which is never undone. The last stage is
+ * watched for longer, but a script waits for that verdict only if a pod has restarted.
+ */
+function measureUntilProven(
+  { status, terms, members, times }: RolloutSnapshot,
+  stage: string | undefined,
+  failing: ReadonlySet<string>,
+): number | undefined {
+  if (status.good === undefined) return undefined;
+  const waitSeconds = stageWaitSeconds(terms.stages.find(({ name }) => name === stage) ?? { name: "" });
+  const waitsMs = members.flatMap(({ name, pod, isAway, wasBroken }) => {
+    if (pod === undefined || isAway || wasBroken || failing.has(name)) return [];
+    const seconds = countRestarts(pod) > 0 ? Math.max(waitSeconds, terms.deadlineSeconds) : waitSeconds;
+    return seconds * 1_000 - (times.get(name)?.steadyMs ?? 0);
+  });
+  return waitsMs.length === 0 ? undefined : Math.max(0, ...waitsMs);
 }
 
 /** Returns the last good version or, if that also failed on this board or pod, the version it rolled back to. */

@@ -3,7 +3,7 @@
 import { doublingMs } from "../../../../lib/backoff.ts";
 import { delay } from "../../../../lib/clock.ts";
 import { epochMs } from "../../../../lib/dates.ts";
-import { messageOf } from "../../../../lib/errors.ts";
+import { hasErrorCode, messageOf } from "../../../../lib/errors.ts";
 import { toOneLine } from "../../../../lib/one-line.ts";
 import type { Semaphore } from "../../../../lib/semaphore.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
@@ -24,6 +24,8 @@ import type { Shipment } from "./shipments.ts";
 const answerMsMax = 120_000;
 /** How long a failure must last to be reported, as the keeper may be restarting. Less for a move: a user waits. */
 const quietMs = { copy: 30_000, move: 6_000 };
+/** A move's target listens only once it has read the plan, which a stalling card delays. The leader gives up after five minutes. */
+const listeningMsMax = 240_000;
 /** How often a move's last pass is repeated, because a receiving board forgets that pass if it restarts. */
 const lastPassEveryMs = 5_000;
 const keeperFaults: readonly CopyFailure[] = ["TargetFull", "TargetFailed", "LinkLost", "BadPeer"];
@@ -88,14 +90,17 @@ export class CopySender {
         if (!(thrown instanceof PassError)) throw thrown;
         failing = { sinceMs: failing?.sinceMs ?? startMs, count: (failing?.count ?? 0) + 1 };
         const next = thrown.cause instanceof CopyError ? thrown.cause.reason : "";
-        if (clock.monotonicMs() - failing.sinceMs >= (isMove ? quietMs.move : quietMs.copy) && next !== reason) {
+        const isStalling = thrown.cause instanceof CopyError && hasErrorCode(thrown.cause.cause, "ECONNREFUSED");
+        const waitMs = isMove ? (isStalling ? listeningMsMax : quietMs.move) : quietMs.copy;
+        if (clock.monotonicMs() - failing.sinceMs >= waitMs && next !== reason) {
           reason = next;
           this.#recordFailure(thrown);
         }
       }
       // A pass that takes longer than the interval must not keep the disk busy all the time.
       const restMs = Math.max(everyMs - (clock.monotonicMs() - startMs), everyMs / 4);
-      const retryMs = failing && doublingMs({ delayMsMin: 1_000, delayMsMax: everyMs }, failing.count - 1);
+      const retryMs =
+        failing && doublingMs({ delayMsMin: 1_000, delayMsMax: isMove ? lastPassEveryMs : everyMs }, failing.count - 1);
       await delay(clock, retryMs ?? restMs, signal);
     }
   }

@@ -1,9 +1,11 @@
 /** A real agent keeps the data of two claims before an update, with the real copier, and returns to it after an undo. */
+
 import { readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { type AgentBench, agentBench } from "../../../../../test/support/agent/agent-bench.ts";
 import { nodeObject, podObject } from "../../../../../test/support/agent/test-board.ts";
+import { ageTrash } from "../../../../../test/support/capabilities/volumes/board/age-trash.ts";
 import { eventually } from "../../../../../test/support/lib/eventually.ts";
 import { passTime } from "../../../../../test/support/lib/pass-time.ts";
 import { label } from "../../../../agent/pod/observed-pod.ts";
@@ -111,6 +113,7 @@ async function makeTrashGiveWay(): Promise<void> {
   const { trash, calls } = bench.board.agent.claims.directories;
   const space = await calls.space(bench.board.dataDir);
   await trash.read(pathOf(""));
+  ageTrash(trash);
   calls.space = async () => ({ ...space, sizeBytes: 0, freeBytes: 0 });
   await trash.removeWhile(space.device, () => true);
   calls.space = async () => space;

@@ -61,6 +61,13 @@ export function isOnlyData(entry: TrashEntry, monotonicMs: number): boolean {
   return !isExpired(entry, monotonicMs) && !isRedundantData(entry.note);
 }
 
+/** For this long, the only data of a claim stays however full its disk is, so that a person can notice a mistake. */
+const graceMs = 24 * 3_600_000;
+
+export function isInGrace(entry: TrashEntry, monotonicMs: number): boolean {
+  return isOnlyData(entry, monotonicMs) && !isTrashedFile(entry.note) && timeInTrashMs(entry, monotonicMs) < graceMs;
+}
+
 /**
  * Sorts for freeing space: first expired entries, then data that the fleet has elsewhere, then the oldest of the namespace
  * that has most in the trash. Among these, an entry stays as long as an older state of the same data that came later.

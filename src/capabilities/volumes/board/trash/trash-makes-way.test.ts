@@ -1,9 +1,11 @@
 /** The trash causes no disk pressure, no refused pull and no eviction. A disk has 1,000 bytes; each image and claim takes 100. */
+
 import { globSync } from "node:fs";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { ageTrash } from "../../../../../test/support/capabilities/volumes/board/age-trash.ts";
 import { testDirectories } from "../../../../../test/support/capabilities/volumes/board/test-directories.ts";
 import { VirtualClock } from "../../../../../test/support/lib/virtual-clock.ts";
 import { type DiskSpaceOptions, diskSpacePart, makeSpace } from "../../../../agent/disk/watch-disk-space.ts";
@@ -40,6 +42,7 @@ beforeEach(async () => {
     await directories.moveToTrash(join(disk, name), "deleted");
   }
   for (const entry of trash.entries) await trash.measure(entry);
+  ageTrash(trash);
   options = {
     runtime,
     clock,

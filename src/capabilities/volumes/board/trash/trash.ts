@@ -22,6 +22,7 @@ import { isRedundantData } from "../../contract/volume-report.ts";
 import type { DiskCalls } from "../disk-calls.ts";
 import {
   chooseSetForRemoval,
+  isInGrace,
   isOnlyData,
   isTrashedFile,
   sizeOf,
@@ -248,11 +249,11 @@ export class Trash implements SpareSpace {
   }
 
   async #listRemovableOn(disks: readonly string[]): Promise<readonly TrashEntry[]> {
-    const { isWanted, isHeld, isOnTrial } = this.#options;
+    const { isWanted, isHeld, isOnTrial, clock } = this.#options;
     const removable: TrashEntry[] = [];
     for (const entry of this.entriesAndFiles.filter((each) => disks.includes(each.disk) && !isWanted(each)))
       if (entry.note.update === undefined || !(await isOnTrial(entry.note.update))) removable.push(entry);
-    return removable.filter((entry) => !isHeld(entry));
+    return removable.filter((entry) => !isHeld(entry) && !isInGrace(entry, clock.monotonicMs()));
   }
 
   /** Measures an entry of unknown size, which may be too small to help. Returns whether its size is new. */

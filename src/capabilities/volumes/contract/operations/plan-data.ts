@@ -85,7 +85,8 @@ function readBackupAnswer({ claim, progress }: OperationMember): Answer | undefi
 }
 
 function readBoardAnswer(facts: OperationFacts, member: OperationMember, id: string | undefined): Answer | undefined {
-  const { labels, annotations } = member.volume?.metadata ?? {};
+  if (member.volume === undefined) return { state: "Failed", message: `the volume of ${member.wanted.name} is gone` };
+  const { labels, annotations } = member.volume.metadata;
   // The leader removes the request once the board is done.
   if (annotations?.[beginWithAnnotation] === undefined) return { state: "Done", message: undefined };
   const answer = findBegun(facts, member, id);

@@ -6,6 +6,7 @@ import { isClaim } from "../../../../api/kinds/kind-guards.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
 import { explainOtherBoard } from "../../../../api/rules/volumes/per-board-claims.ts";
+import { holdAnnotation } from "../../../../api/volume-names.ts";
 import { isWithinNamespace } from "../../../../api/within-namespace.ts";
 import type {
   AdmissionContext,
@@ -35,14 +36,27 @@ async function guardClaim(
   // A new claim comes from a saved manifest or a template, and its order is of another time.
   if (before === undefined) return { ...claim, spec };
   // Clients that do not know the field drop it. A new text of the annotation is somebody else's hold.
-  const owner = readHold({ metadata: claim.metadata, spec: { hold: givenOwner ?? before.spec.hold } })?.owner;
+  const metadata = withKeptHold(request, claim, before);
+  const owner = readHold({ metadata, spec: { hold: givenOwner ?? before.spec.hold } })?.owner;
   const hold = owner === undefined || sameJson(owner, before.spec.hold) ? owner : signOwner(request, owner);
   const operation = await admitOrder(context, request, givenOrder, before);
   const admitted: PersistentVolumeClaim = {
     ...claim,
+    metadata,
     spec: { ...spec, ...(hold && { hold }), ...(operation && { operation }) },
   };
   return request.settle(admitted);
+}
+
+/** `kubectl replace` sends a manifest that may be older than the hold, and must not end what the hold's owner does. */
+function withKeptHold(
+  { query }: ObjectAdmissionRequest,
+  { metadata }: PersistentVolumeClaim,
+  before: PersistentVolumeClaim,
+) {
+  const text = readHold(before)?.owner?.text;
+  if (text === undefined || query["fieldManager"] !== "kubectl-replace") return metadata;
+  return { ...metadata, annotations: { ...metadata.annotations, [holdAnnotation]: text } };
 }
 
 /** People and alerts believe an owner's name and its problem, so a user names only that user. */

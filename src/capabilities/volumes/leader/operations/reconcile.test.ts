@@ -146,6 +146,16 @@ describe("a restore of several claims", () => {
     expect(findHaltedOperationTrouble(await claimOf("files"))?.advice).toContain("bramble annotate pvc files");
   });
 
+  it("does not call a volume restored that has gone before its board answered", async () => {
+    const operation = { id: "1", action: "UseDirectory", claims: [{ name: "db", directory: "old-db" }] };
+    await fleet.patch(`${claimsPath}/db`, { spec: { operation } });
+    await fleet.pass(3_000);
+    await fleet.patch(`${volumesPath}/pv-db`, { metadata: { finalizers: null } });
+    await fleet.api.send("DELETE", `${volumesPath}/pv-db`);
+    await fleet.pass(3_000);
+    expect(JSON.stringify((await claimOf("db")).status.operation)).toContain("the volume of db is gone");
+  });
+
   it("leaves no request for a directory of a lost board on a volume that is restored elsewhere", async () => {
     const operation = { id: "1", action: "UseDirectory", claims: [{ name: "db", directory: "old-db" }] };
     await fleet.patch(`${claimsPath}/db`, { spec: { operation } });

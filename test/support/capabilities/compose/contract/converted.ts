@@ -20,11 +20,15 @@ export function loaded(given: string | TestFiles, request: Partial<ProjectReques
   return loadProject({ files, paths: ["/srv/home/compose.yaml"], workingFolder: "/srv/home", ...request });
 }
 
-/** The metadata and spec of the pod that the leader creates for the file's last workload. */
+/** The metadata and spec of the pod that the leader creates for the file's last workload, and its Secrets. */
 export function convertToPod(file: string) {
-  const { metadata, spec } = converted(file).all.findLast((each) => each.spec?.template !== undefined);
+  const { all } = converted(file);
+  const secrets = all
+    .filter(({ kind }) => kind === "Secret")
+    .map((each) => ({ ...each, metadata: { ...each.metadata, namespace: "default" } }));
+  const { metadata, spec } = all.findLast((each) => each.spec?.template !== undefined);
   const annotations = { ...spec.template.metadata.annotations, ...metadata.annotations };
-  return { metadata: { annotations }, spec: spec.template.spec };
+  return { metadata: { annotations }, spec: spec.template.spec, secrets };
 }
 
 export function converted(given: string | TestFiles, options: ConvertOptions = {}) {

@@ -5,9 +5,11 @@ import { deploymentResource } from "../../../../../api/kinds/apps/deployment.ts"
 import { replicaSetResource } from "../../../../../api/kinds/apps/replica-set.ts";
 import { statefulSetResource } from "../../../../../api/kinds/apps/stateful-set.ts";
 import { isNodeReady, nodeResource } from "../../../../../api/kinds/node.ts";
+import { persistentVolumeClaimResource } from "../../../../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../../../../api/kinds/pod.ts";
 import { changedValuesAnnotation, restartingAnnotation } from "../../../../../api/rules/changed-values.ts";
 import { templateHashLabel } from "../../../../../api/rules/deployment/names.ts";
+import { withOneWriter } from "../../../../../api/rules/one-writer.ts";
 import { podOwner } from "../../../../../api/rules/pod-owner.ts";
 import { type Controller, done, type Outcome } from "../../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../../client/controller-context.ts";
@@ -76,6 +78,7 @@ export function valuesRestartController(
   ]);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
+  const claims = informers.for(persistentVolumeClaimResource);
   const podsByController = pods.cache.indexBy(indexByControllerUid);
   const setsByController = informers.for(replicaSetResource).cache.indexBy(indexByControllerUid);
   const values = new FleetValues(informers);
@@ -108,7 +111,8 @@ export function valuesRestartController(
     }
     const listed = listWorkloadPods(workload);
     const own = { ...listed, pods: listed.pods.map(asWaitingForTurn) };
-    const rules = restartRules(workload, own.pods, Array.from(nodes.cache.values()), delays.goneBack(workload));
+    const planned = workload.kind === "Deployment" ? withOneWriter(workload, claims.cache) : workload;
+    const rules = restartRules(planned, own.pods, Array.from(nodes.cache.values()), delays.goneBack(workload));
     const { delayed, recheckMs: delayedRecheckMs } = delays.of(workload, own.pods);
     // StatefulSets restart the pod with the highest ordinal first.
     const direction = workload.kind === "StatefulSet" ? -1 : 1;

@@ -1,4 +1,5 @@
 /** Values and builds in revisions, with a real voter, its controllers, and simulated boards. */
+
 import { afterEach, describe, expect, it } from "vitest";
 import { RolloutFleet, web } from "../../../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { controllerRevisionResource } from "../../../../../api/kinds/apps/controller-revision.ts";
@@ -14,6 +15,7 @@ import { imagePinResource } from "../../../../images/contract/image-pin.ts";
 import { secretHolding } from "../../../../theft/contract/holding.ts";
 import { stampedValueHoldings } from "../../../../theft/contract/holdings/variant-holdings.ts";
 import { theftRecord, toExposure } from "../../../../theft/contract/theft-record.ts";
+import { withRunningValues } from "../../../contract/values/running-values.ts";
 
 let fleet: RolloutFleet;
 /** The boards on which a pod has started with each value of MODE. */
@@ -128,6 +130,15 @@ describe.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("a %s", (kind
       "bramble.io/undone": expect.stringContaining("the last update was undone, because revision 2 failed"),
       "bramble.io/values-differ": expect.stringContaining("the pods run earlier values (configmap/sensor: MODE)"),
     });
+    // A restore has no revisions, so it must bring the values that run.
+    const paths = [`/apis/apps/v1/namespaces/default/${kind.toLowerCase()}s`, `${home}/configmaps`, `${home}/secrets`];
+    const lists = [...paths, "/apis/bramble.io/v1/namespaces/default/rolloutstates"].map((path) =>
+      fleet.small.test.get(path),
+    );
+    const objects = (await Promise.all(lists)).flatMap(({ body }) => body.items);
+    expect(withRunningValues(objects).filter(({ metadata }) => metadata.name === "sensor")).toMatchObject([
+      { data: { MODE: "one" } },
+    ]);
     // A key that the workload does not read leaves the undo alone, and a deleted pod returns with the stamped values.
     const { attempt } = (await fleet.status()) ?? {};
     await send("PATCH", `${home}/secrets/db`, { stringData: { unused: "y" } });

@@ -1,0 +1,15 @@
+/** Commands that may have a password, and so stand in a variable of their container instead of in the pod. */
+
+/** Ends the name of a variable that has only assignments and quoted words, which can also run without a shell. */
+export const wordsSuffix = "CMD";
+
+/** Returns a script that runs the variable's text. It drops the output, which may repeat the secret in an event. */
+export function runVariable(name: string): string {
+  return `eval "\${${name}?}" >/dev/null 2>&1`;
+}
+
+/** Returns the name of the variable whose quoted words the command runs; undefined for any other command. */
+export function findWordsVariable(command: readonly string[]): string | undefined {
+  const name = /\{(\w+)\?\}/.exec(command.at(-1) ?? "")?.[1];
+  return name?.endsWith(wordsSuffix) && command.at(-1) === runVariable(name) ? name : undefined;
+}
