@@ -166,7 +166,13 @@ describe("an application with several services", () => {
   it("changes the service that has the container", async () => {
     expect((await bramble("set image app/kiosk screen=kiosk:2")).out).toBe("daemonset.apps/screen image updated\n");
     expect(await readWorkload("kiosk/daemonsets/screen")).toContain('"image":"kiosk:2"');
-    expect((await bramble("set env app/kiosk -c db A=b")).out).toBe("deployment.apps/db env updated\n");
+    const setValue = async () => (await bramble("set env app/kiosk -c db A=hunter2")).out;
+    expect([await setValue(), await setValue()]).toEqual([
+      "deployment.apps/db env updated\n",
+      "deployment.apps/db unchanged\n",
+    ]);
+    expect(await readWorkload("kiosk/deployments/db")).not.toContain("hunter2");
+    expect((await bramble("values show app/kiosk --show-secrets")).out).toMatch(/A +hunter2/);
     expect((await bramble("scale app/kiosk --replicas 0")).out).toBe("deployment.apps/db scaled\n");
     expect((await bramble("annotate app/kiosk a=b")).out.trim().split("\n")).toHaveLength(2);
   });

@@ -6,6 +6,7 @@ import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { isPlainObject } from "../../../api/meta/schema.ts";
 import { managedByLabel, managedByThis } from "../../../api/services/endpoints-labels.ts";
+import { accessGrants } from "../../../protocol/access/account-grants.ts";
 import { isCopyName } from "../../rollouts/contract/values/stamped-copies.ts";
 import { isTemporaryClaim } from "./claim-backup.ts";
 
@@ -15,6 +16,8 @@ const recordKinds = ["Event", "Lease", "ImagePin", "ImageUpdate", "RolloutState"
 /** Whether to restore the object. Controllers recreate their objects, but not the data of a Secret or claim. */
 export function isRestorable(object: ApiObject): boolean {
   if (recordKinds.includes(object.kind) || wouldRunAgain(object)) return false;
+  // The grant may have been revoked since, and its name given to somebody else.
+  if (object.kind === "RoleBinding" && object.metadata.labels?.[accessGrants.label] !== undefined) return false;
   // Skips generated Endpoints, which have no owner reference. Their addresses may belong to other pods by now.
   if (object.kind === "Endpoints" && object.metadata.labels?.[managedByLabel] === managedByThis) return false;
   // A stamped copy belongs to a revision, and revisions are not restored.

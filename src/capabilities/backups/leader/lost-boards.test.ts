@@ -206,6 +206,7 @@ it("brings a namespace back without what controllers make, but with their Secret
     objectOf("Secret", "certificate", {}, ownedBy("Ingress")),
     objectOf("Job", "migrate"),
     objectOf("BoardJob", "once"),
+    objectOf("RoleBinding", "bramble:access:bob", {}, { labels: { "bramble.io/access-grant": "bob" } }),
     objectOf("Pod", "once", { spec: { restartPolicy: "Never" } }),
     objectOf("Service", "web", { spec: { clusterIP: "10.43.0.7", clusterIPs: ["10.43.0.7"] } }),
     objectOf("ConfigMap", "other", {}, { namespace: "other" }),

@@ -15,6 +15,7 @@ import { type PlainObject, parsePlainObject } from "../plain-object.ts";
 import { type NamedTarget, type SelectionFlags, selectObjects, splitObjectsAndChanges } from "../select-objects.ts";
 import { parseTarget } from "../targets.ts";
 import { changeObject } from "./change-object.ts";
+import { hideValues, type Variables } from "./hide-values.ts";
 import { findSourceWarning } from "./source-warning.ts";
 
 export interface SetFlags extends SelectionFlags {
@@ -62,9 +63,16 @@ export async function setVariables(session: ObjectSession, words: readonly strin
     return;
   }
   if (flags.containers === undefined) requireOneEach(workloads ?? [], "choose containers with `-c NAME` or `-c '*'`");
+  const hidden = new Map<string | undefined, Variables>();
+  for (const target of targets) {
+    const workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
+    hidden.set(workload.metadata.uid, await hideValues(session, workload, variables, flags.dryRun));
+  }
   await changeWorkloads(session, targets, flags, "env updated", (workload) => {
+    const own = hidden.get(workload.metadata.uid);
+    if (own === undefined) throw new UsageError(`${workload.metadata.name} was replaced meanwhile: try again`);
     for (const container of findContainers(workload, pattern))
-      for (const [name, source] of variables) setVariable(container, `${flags.prefix}${name}`, source);
+      for (const [name, source] of own) setVariable(container, `${flags.prefix}${name}`, source);
   });
 }
 
