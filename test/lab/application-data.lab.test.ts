@@ -4,6 +4,7 @@
  *
  * @module-tag long
  */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -19,6 +20,7 @@ import { describeFleet } from "./describe-fleet.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram, enterBoard, startBramble } from "./lab-board.ts";
 import { waitUntilReady } from "./lab-fleet.ts";
+import { takeRestoredKubeconfig } from "./lab-kubeconfig.ts";
 import { boardPaths, uplinkAddress } from "./lab-names.ts";
 import { loadPostgresImage, slowServer } from "./lab-postgres.ts";
 import { boardNamed } from "./lab-record.ts";
@@ -216,6 +218,7 @@ it("agrees up to its last backup after a dead card, a new installation and one c
   await eventually(async () => expect(await onBoard("get nodes")).toMatch(/kitchen +Ready/), timeoutMs);
   await stopService();
   await onBoard(`backup restore fleet --repository ${repository} --password-file ${passwordFile} --yes`);
+  takeRestoredKubeconfig(lab.record);
   await startBramble(lab.record, board);
   await waitUntilReady(lab.record, [board]);
 

@@ -4,6 +4,7 @@
  *
  * @module-tag long
  */
+
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,6 +14,7 @@ import { describeFleet } from "./describe-fleet.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram, enterBoard, startBramble } from "./lab-board.ts";
 import { joinAnew } from "./lab-fleet.ts";
+import { takeRestoredKubeconfig } from "./lab-kubeconfig.ts";
 import { boardPaths } from "./lab-names.ts";
 import { boardNamed } from "./lab-record.ts";
 import { removeLab } from "./remove-lab.ts";
@@ -119,6 +121,7 @@ it("after the loss of both cards, gives each new board the data of its name", as
     ...restore.split(" "),
   ]);
   expect(said).toContain("The own claims of b1, b2 each wait for a board of that name");
+  takeRestoredKubeconfig(lab.record);
   await startBramble(lab.record, first);
   await expectNote("b1", "saved-alone");
   expect(await kubectl("get pvc data.b2 --no-headers")).toContain("Pending");

@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
-import { kubeconfigPath } from "./lab-names.ts";
+import { boardPaths, kubeconfigPath } from "./lab-names.ts";
 import type { LabBoard, LabRecord } from "./lab-record.ts";
 
 const kubeconfigSchema = z.object({
@@ -61,4 +62,9 @@ export function administratorOf(lab: string): { readonly ca: Buffer; readonly ce
     cert: decode(users[0]?.user["client-certificate-data"]),
     key: decode(users[0]?.user["client-key-data"]),
   };
+}
+
+/** A restore of the fleet ends every earlier kubeconfig, so the lab takes the one that it has issued on the founder. */
+export function takeRestoredKubeconfig(lab: LabRecord): void {
+  writeLabKubeconfig(lab, join(boardPaths(lab.name, "b1").bramble, "admin.kubeconfig"));
 }

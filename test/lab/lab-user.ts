@@ -39,12 +39,16 @@ export async function addLabUser(lab: Lab, namespace: string): Promise<LabUser> 
   const folder = join(labDirectory(lab.record.name), "laptops", namespace);
   mkdirSync(folder, { recursive: true });
   await lab.kubectl(["create", "namespace", namespace]);
-  const client = connect(lab);
+  // A restore of the fleet replaces the lab's certificate.
+  const clients = new Map<string, ApiClient>();
+  const findClient = () => clients.getOrInsertComputed(`${administratorOf(lab.record.name).cert}`, () => connect(lab));
   const onLaptop = ["env", `--chdir=${folder}`, `HOME=${folder}`, `KUBECONFIG=${lab.kubeconfig}`] as const;
   return {
     namespace,
     folder,
-    client,
+    get client() {
+      return findClient();
+    },
     kubectl: (line, ...args) => lab.kubectl(["-n", namespace, ...line.split(" "), ...args]),
     bramble: (line, ...args) =>
       runLongCommand([...onLaptop, "timeout", `${commandSecondsMax}`, brambleProgram, ...line.split(" "), ...args]),
@@ -55,7 +59,7 @@ export async function addLabUser(lab: Lab, namespace: string): Promise<LabUser> 
     },
     readyPods: (count, labelSelector = "") =>
       eventually(async () => {
-        const { items } = await client.list(podResource, { namespace, labelSelector });
+        const { items } = await findClient().list(podResource, { namespace, labelSelector });
         const pods = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
         const states = pods.map((pod) => (isPodReady(pod) ? "Ready" : `${pod.metadata.name}: ${podStatusText(pod)}`));
         expect(states, `the pods in ${namespace}`).toEqual(Array(count).fill("Ready"));

@@ -4,6 +4,7 @@
  *
  * @module-tag long
  */
+
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -16,6 +17,7 @@ import { describeFleet } from "./describe-fleet.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram, enterBoard, startBramble } from "./lab-board.ts";
 import { waitUntilReady } from "./lab-fleet.ts";
+import { takeRestoredKubeconfig } from "./lab-kubeconfig.ts";
 import { boardPaths, labDirectory, uplinkAddress } from "./lab-names.ts";
 import {
   buildPostgres,
@@ -197,6 +199,7 @@ it("a restore of the fleet goes on with the claims that have moved since the bac
   // The owner names only one of the two boards that have survived.
   const restore = `backup restore fleet --repository ${repository} --password-file ${passwordFile} --keep-board b2 --name b1 --address ${voter.address}`;
   await onVoter(restore);
+  takeRestoredKubeconfig(lab.record);
   await startBramble(lab.record, voter);
   for (const database of databases) {
     const { user, board } = database;

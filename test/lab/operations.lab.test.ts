@@ -1,4 +1,5 @@
 /** What people do to the voters of a real fleet, and what voters do by themselves when their disks fail them. */
+
 import { randomUUID } from "node:crypto";
 import {
   cpSync,
@@ -21,6 +22,7 @@ import { type FleetVoters, fleetVotersSchema, type VoterStatus } from "../../src
 import { FleetApi } from "./fleet-api.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram, startBramble } from "./lab-board.ts";
+import { takeRestoredKubeconfig } from "./lab-kubeconfig.ts";
 import { boardPaths } from "./lab-names.ts";
 import { boardNamed } from "./lab-record.ts";
 import { removeLab } from "./remove-lab.ts";
@@ -241,6 +243,7 @@ describe("a snapshot of a fleet", () => {
     mkdirSync(dataOf("b1"));
     await lab.start("b1");
     await lab.on("b1")([brambleProgram, ...restore, dataOf("b1")]);
+    takeRestoredKubeconfig(lab.record);
     await startBramble(lab.record, boardNamed(lab.record, "b1"));
     await waitUntil("the restored fleet answers", 30_000, () =>
       list("b1").then(

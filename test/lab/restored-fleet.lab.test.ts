@@ -5,6 +5,7 @@
  *
  * @module-tag long
  */
+
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,6 +14,7 @@ import { runLongCommand } from "../../src/platform/host/run-command.ts";
 import { describeFleet } from "./describe-fleet.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram, enterBoard, startBramble } from "./lab-board.ts";
+import { takeRestoredKubeconfig } from "./lab-kubeconfig.ts";
 import { boardPaths } from "./lab-names.ts";
 import { boardNamed } from "./lab-record.ts";
 import { removeLab } from "./remove-lab.ts";
@@ -103,6 +105,7 @@ it("gives each claim its newest data, without a further command", async () => {
   const source = `--repository ${repository} --password-file ${passwordFile}`;
   const restore = `backup restore fleet ${source} --keep-board b2 --name b1 --address ${board.address}`;
   await runLongCommand(["timeout", "180", ...enterBoard(lab.record, board), brambleProgram, ...restore.split(" ")]);
+  takeRestoredKubeconfig(lab.record);
   await startBramble(lab.record, board);
   await lab.start("b3");
 

@@ -1,5 +1,12 @@
 /** Commands that may have a password, and so stand in a variable of their container instead of in the pod. */
 
+export const addedPrefix = "BRAMBLE_SECRET_";
+
+/** Whether the variable holds a part of a command, and is not one of the user's. */
+export function isAddedVariable(name: string): boolean {
+  return name.startsWith(addedPrefix);
+}
+
 /** Ends the name of a variable that has only assignments and quoted words, which can also run without a shell. */
 export const wordsSuffix = "CMD";
 

@@ -1,5 +1,6 @@
 /** A service's container: image, command, variables, health check, limits and devices. */
 
+import { isAddedVariable } from "../../../../api/rules/secret-scripts.ts";
 import { configKey, envVarName } from "../../../../api/validation/names.ts";
 import {
   checkDevicePath,
@@ -15,7 +16,7 @@ import type { DraftPod } from "./draft-pod.ts";
 import { addEngineSettings } from "./engine-keys.ts";
 import { encodeBase64, noteHiddenValues } from "./file-volumes.ts";
 import { convertHealthCheck } from "./health-check.ts";
-import { isAddedVariable, moveSecretsToEnvironment } from "./hide-secrets.ts";
+import { moveSecretsToEnvironment } from "./hide-secrets.ts";
 import { convertHooksAndSignal } from "./hooks.ts";
 import { convertImage } from "./image.ts";
 import { convertMounts, listMounts } from "./mounts.ts";

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { runVariable, wordsSuffix } from "../../../../api/rules/secret-scripts.ts";
+import { addedPrefix, runVariable, wordsSuffix } from "../../../../api/rules/secret-scripts.ts";
 import { configKey } from "../../../../api/validation/names.ts";
 import { jsonAs } from "../../../../lib/parse-json.ts";
 import { quoteForShell } from "../../../../lib/quote-for-shell.ts";
@@ -12,13 +12,6 @@ import { mayStopCommandAnnotation } from "../../../rollouts/contract/busy/annota
 import { afterCopyAnnotation, beforeCopyAnnotation } from "../../../volumes/contract/volume-names.ts";
 import { Value } from "../value.ts";
 import { listLabelMaps } from "./stop-question.ts";
-
-const addedPrefix = "BRAMBLE_SECRET_";
-
-/** Whether the converter has added the variable. */
-export function isAddedVariable(name: string): boolean {
-  return name.startsWith(addedPrefix);
-}
 
 export function moveSecretsToEnvironment(service: Value): void {
   // The name of such a variable cannot be the key of a Secret.

@@ -2,6 +2,7 @@
 
 import type { EnvFromSource, EnvVar } from "../../../../api/kinds/container.ts";
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import { isAddedVariable } from "../../../../api/rules/secret-scripts.ts";
 import { listContainers, type TemplateContainer, unescapeDollars } from "../../../../api/rules/template-containers.ts";
 import { valuesOnBoard } from "../values/family.ts";
 import { dataEntries } from "../values/resolve.ts";
@@ -62,6 +63,7 @@ export function listVariableRowsOnBoard(application: Application, board: Board):
 export function findOrigins(application: Application, container: TemplateContainer): ReadonlyMap<string, Origin[]> {
   const origins = new Map<string, Origin[]>();
   const add = (name: string, origin: Origin) => {
+    if (isAddedVariable(name)) return;
     const rows = origin.rows.map((row) => ({ ...row, name, container: container.name }));
     const isComplete = origin.stored?.isOptional !== true || rows.some(isValueForAllBoards);
     origins.set(name, [{ ...origin, rows }, ...(isComplete ? [] : (origins.get(name) ?? []))]);
