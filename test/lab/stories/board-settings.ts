@@ -24,6 +24,6 @@ export async function boardSettingsStory(lab: Lab): Promise<void> {
 
   await lab.kubectl(["delete", "boardsettings", "keys"]);
   await lab.kubectl(["wait", "boardsettings/other", "--for=condition=Applied", "--timeout=120s"]);
-  await eventually(async () => expect(await readKeys()).toEqual([both, "ssh-ed25519 T3duZXI= owner\n"]));
+  await eventually(async () => expect(await readKeys()).toEqual(Array(2).fill("ssh-ed25519 T3duZXI= owner\n")));
   await lab.kubectl(["delete", "boardsettings", "other"]);
 }
