@@ -148,7 +148,7 @@ const builtins = {
 
 /** The same for the sides of capabilities. `linux` may use any. */
 const sidePackages = {
-  contract: "zod|yaml|re2js",
+  contract: "zod|yaml|re2js|smol-toml",
   leader: "zod",
   board: "zod|tar-stream",
   cli: packages.cli,

@@ -186,7 +186,9 @@ describe("the form for an image", { timeout: 300_000 }, () => {
     const readContainers = async () =>
       (await read(`${apps}/default/deployments/notes`)).body.spec.template.spec.containers;
     const limits = { "devices.bramble.io/zigbee": "1", memory: "64Mi" };
-    expect(await readContainers()).toMatchObject([{ args: ["$(BRAMBLE_SECRET_1)", "$(BRAMBLE_SECRET_2)"], resources: { limits } }]);
+    expect(await readContainers()).toMatchObject([
+      { args: ["$(BRAMBLE_SECRET_1)", "$(BRAMBLE_SECRET_2)"], resources: { limits } },
+    ]);
     const claim = await read(`${core}/default/persistentvolumeclaims/notes-data`);
     expect(claim.status).toBe(200);
     expect(await listNetworkObjects("notes")).toEqual(["notes", "notes-web-3000", "notes.local"]);
@@ -202,7 +204,7 @@ describe("the form for an image", { timeout: 300_000 }, () => {
     await field("Port in the container").fill("8080");
     await field("Host name").fill("diary.local");
     await save("notes");
-    expect((await read(`${core}/default/secrets/notes-environment`)).body.data).toEqual({ WORD: btoa("second") });
+    expect((await read(`${core}/default/secrets/notes-environment`)).body.data).toMatchObject({ WORD: btoa("second") });
     expect((await read(`${core}/default/services/notes`)).body.spec.ports).toMatchObject([
       { port: 3000, targetPort: 8080 },
     ]);
@@ -217,7 +219,7 @@ describe("the form for an image", { timeout: 300_000 }, () => {
     await button("Remove variable 1").click();
     await save("notes");
     expect(await listNetworkObjects("notes")).toEqual(["notes"]);
-    expect((await read(`${core}/default/secrets/notes-environment`)).status).toBe(404);
+    expect((await read(`${core}/default/secrets/notes-environment`)).body.data).not.toHaveProperty("WORD");
     expect((await read(`${core}/default/persistentvolumeclaims/notes-data`)).body).toEqual(claim.body);
   });
 

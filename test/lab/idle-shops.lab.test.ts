@@ -26,6 +26,7 @@ const boards = Array.from({ length: size }, (_, index) => `b${index + 1}`);
 const voters = size < 6 ? 1 : 3;
 /** Boards report the lab's missing resolver for a minute, and a voter makes one more checkpoint a minute after the last change. */
 const restSeconds = 150;
+const restRoundsMax = 6;
 const startSeconds = 300 + 30 * size;
 /** A periodic message may fall just inside one measurement, and just outside the other. */
 const tolerance = 1.05;
@@ -57,7 +58,13 @@ async function measure(build: string): Promise<IdleCosts> {
   const onLaptop = ["env", `--chdir=${user.folder}`, `HOME=${user.folder}`, `KUBECONFIG=${lab.kubeconfig}`] as const;
   const up = ["compose", "up", "--wait", `--wait-timeout=${startSeconds}`];
   await runLongCommand([...onLaptop, programOf(await makeBuild(build)), ...up]);
-  await pause(restSeconds * 1_000);
+  const readRevision = async () => Number((await user.client.list(nodeResource)).resourceVersion);
+  // A large fleet on few cores goes on changing for minutes. One that never rests is measured all the same, and fails.
+  for (let round = 0; round < restRoundsMax; round += 1) {
+    const revision = await readRevision();
+    await pause(restSeconds * 1_000);
+    if ((await readRevision()) === revision) break;
+  }
 
   const read = async () => {
     let bytes = 0;
@@ -67,8 +74,7 @@ async function measure(build: string): Promise<IdleCosts> {
     }
     const atMs = performance.now();
     const written = boards.map((board) => bytesToStorage(brambleProcess(name, board)));
-    const { resourceVersion } = await user.client.list(nodeResource);
-    return { bytes, atMs, written, revision: Number(resourceVersion) };
+    return { bytes, atMs, written, revision: await readRevision() };
   };
   const before = await read();
   await pause(idleSeconds * 1_000);
@@ -96,7 +102,7 @@ beforeAll(
     today = await measure(ownBuild);
     earlier = await measure(lastRelease.commit);
   },
-  2 * (2 * startSeconds + restSeconds + idleSeconds) * 1_000,
+  2 * (2 * startSeconds + restRoundsMax * restSeconds + idleSeconds) * 1_000,
 );
 afterAll(() => removeLab(name));
 

@@ -49,7 +49,7 @@ export function isSharedClaim({ persistentVolumeClaim }: Volume, namespace: stri
 }
 
 /** Whether the fleet's update, or its undo, lies between two versions of a workload. */
-export function differByUpdate(one: Version, other: Version): boolean {
+function differByUpdate(one: Version, other: Version): boolean {
   return one.metadata?.annotations?.[takenUpdatesAnnotation] !== other.metadata?.annotations?.[takenUpdatesAnnotation];
 }
 

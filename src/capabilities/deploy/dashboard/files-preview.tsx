@@ -22,8 +22,7 @@ export function FilesPreview({ files: { compose, secrets }, namespace, warnings 
         <div class="stack">
           <pre class="manifest-text">{compose}</pre>
           <p class="hint">
-            {secrets !== "" &&
-              `The secret variables are in ${secretsFile}, which belongs beside it. `}
+            {secrets !== "" && `The secret variables are in ${secretsFile}, which belongs beside it. `}
             In the fleet, the role view can read neither the command nor the value of any variable.
           </p>
           <div class="tools">

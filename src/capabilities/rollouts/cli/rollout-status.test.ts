@@ -19,7 +19,10 @@ beforeEach(async () => {
 afterEach(() => fleet.small.stop());
 
 async function bramble(line: string, api = fleet.small.test.api.asTransport(administrator)) {
-  const result = await brambleCommand(line, { actions: { connect: async () => connectionTo(api) }, meanwhile: (delayMs) => fleet.small.pass(delayMs) });
+  const result = await brambleCommand(line, {
+    actions: { connect: async () => connectionTo(api) },
+    meanwhile: (delayMs) => fleet.small.pass(delayMs),
+  });
   await fleet.small.pass(500);
   return result;
 }

@@ -38,10 +38,10 @@ describe("a value", () => {
       labels: {bramble.io/before-copy: '["dump", "$PW"]'}`,
     );
     expect(container.readinessProbe.exec.command).toEqual(["/bin/sh", "-c", script("HEALTHCMD")]);
-    expect(container.lifecycle.preStop.exec.command).toEqual(["/bin/sh", "-c", script("PRE_STOP_1")]);
+    expect(container.lifecycle.preStop.exec.command).toEqual(["/bin/sh", "-c", script("PRE_STOP_1_CMD")]);
     expect(hidden).toEqual({
       BRAMBLE_SECRET_HEALTHCMD: "'ping' '-pabc'",
-      BRAMBLE_SECRET_PRE_STOP_1: "export 'AS=it'\\''s'; 'save' 'all'",
+      BRAMBLE_SECRET_PRE_STOP_1_CMD: "export 'AS=it'\\''s'; 'save' 'all'",
       BRAMBLE_SECRET_BEFORE_COPY_CMD: "'dump' 'hunter2'",
     });
   });
