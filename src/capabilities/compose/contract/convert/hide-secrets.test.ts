@@ -41,7 +41,7 @@ describe("a value", () => {
     expect(container.lifecycle.preStop.exec.command).toEqual(["/bin/sh", "-c", script("PRE_STOP_1_CMD")]);
     expect(hidden).toEqual({
       BRAMBLE_SECRET_HEALTHCMD: "'ping' '-pabc'",
-      BRAMBLE_SECRET_PRE_STOP_1_CMD: "export 'AS=it'\\''s'; 'save' 'all'",
+      BRAMBLE_SECRET_PRE_STOP_1_CMD: "AS='it'\\''s' 'save' 'all'",
       BRAMBLE_SECRET_BEFORE_COPY_CMD: "'dump' 'hunter2'",
     });
   });
