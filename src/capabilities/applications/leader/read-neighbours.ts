@@ -14,8 +14,8 @@ export function isGuard(object: { readonly kind: string }): boolean {
 }
 
 /**
- * The deletion of one application reads only what limits pods, in case its namespace follows later. It reads no roles, which may be revoked by then. `taken` has the uids of the
- * objects that return with an application. Claims return only with their data.
+ * The deletion of one application reads only what limits pods, in case its namespace follows later. It reads no roles,
+ * which may be revoked by then. `taken` has the uids of the objects that return with an application. Claims return only with their data.
  */
 export async function readNeighbours(
   { fleet, listKinds, builtInKinds }: AdmissionContext,

@@ -33,7 +33,10 @@ export interface Setter<Value = unknown, Change = unknown> {
   needsRestart?(change: Change): Promise<boolean>;
   /** Called now and then between trials. Describes what is kept in reserve, and has not been in use yet. */
   tend?(isLinked: boolean): Promise<string | undefined>;
-  /** Called while the board is in step, with the values of all its orders. Takes away access that none of them gives, and returns whether there was any. */
+  /**
+   * Called while the board is in step, with the values of all its orders. Takes away access that none of them gives, and
+   * returns whether there was any.
+   */
   withdraw?(values: readonly Value[]): Promise<boolean>;
   /** Called again and again while the board has no link and is not trying a change, also after the order is gone. */
   recover?(): Promise<void>;

@@ -66,7 +66,10 @@ export function addVolumeCommands(
       "--board <board>",
       "instead of a claim: all applications of this lost board, from their newest copies or backups",
     )
-    .option("--start-empty", "with --board: start applications that have neither empty, without a question")
+    .option(
+      "--start-empty",
+      "with --board: start an application empty if no copy or backup has its data, without a question",
+    )
     .option("--to <board>", "the board whose copy is used; by default the one with the newest")
     .option("--yes", "do not ask", false)
     .option(

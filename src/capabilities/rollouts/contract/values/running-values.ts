@@ -10,8 +10,8 @@ import { variantBaseName } from "./variant.ts";
 
 /** Returns one namespace's objects, in which each ConfigMap or Secret that a workload has undone has its earlier content. */
 export function withRunningValues(objects: readonly ApiObject[]): readonly ApiObject[] {
-  const find: FindValues = (kind, name) =>
-    objects.filter((each) => isSecret(each) || isConfigMap(each)).find((each) => isNamed(each, kind, name));
+  const values = objects.filter((each) => isSecret(each) || isConfigMap(each));
+  const find: FindValues = (kind, name) => values.find((each) => isNamed(each, kind, name));
   let result = objects;
   for (const workload of objects.filter(({ metadata }) => metadata.annotations?.[valuesDifferAnnotation])) {
     const state = objects.find(
