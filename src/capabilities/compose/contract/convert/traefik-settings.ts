@@ -32,9 +32,10 @@ export function readTraefikSettings(traefik: Value | undefined, conversion: Conv
     readTraefikPath(path, traefik, conversion),
   );
   const own = new Map([...flags, ...files.flatMap((file) => [...(file ?? [])])]);
-  const provided = ["filename", "directory"]
+  const providedFiles = ["filename", "directory"]
     .flatMap((key) => own.get(`providers.file.${key}`) || [])
-    .flatMap((path) => [...(readTraefikPath(resolvePath("/", path), traefik, conversion) ?? [])]);
+    .map((path) => readTraefikPath(resolvePath("/", path), traefik, conversion));
+  const provided = providedFiles.flatMap((file) => [...(file ?? [])]);
   const labels = provided.flatMap(([key, text]) => {
     const [, name, option] = /^http\.middlewares\.([^.]+)\.(.+)$/.exec(key) ?? [];
     return name === undefined ? [] : [[`traefik.http.middlewares.${name}@file.${option}`, text]];
@@ -44,7 +45,9 @@ export function readTraefikSettings(traefik: Value | undefined, conversion: Conv
     own,
     middlewares: [new TraefikLabels(traefik.withData({ labels: Object.fromEntries(labels) }))],
     guards: [
-      ...(files.includes(undefined) ? ["Traefik's configuration file (it cannot be read here)"] : []),
+      ...([...files, ...providedFiles].includes(undefined)
+        ? ["Traefik's configuration file (it cannot be read here)"]
+        : []),
       ...(asksForCertificate ? ["tls.options.default.clientAuth"] : []),
     ],
   };

@@ -79,6 +79,12 @@ it.each([
   ["a TOML file in a folder", "./conf:/etc/traefik", { "conf/traefik.toml": staticToml, ...dynamic }, "basic"],
   ["a file whose middleware is unknown", "./t.yml:/traefik.yml", { "t.yml": staticYaml }, "closed"],
   ["a broken file", "./t.yml:/traefik.yml", { "t.yml": "entryPoints: [" }, "closed"],
+  [
+    "a provided file that is broken, and may ask for client certificates",
+    "./t.yml:/traefik.yml",
+    { "t.yml": "providers: {file: {directory: /dynamic}}", "dynamic/a.yml": "tls: [" },
+    "closed",
+  ],
   ["a file on another machine", "/opt/traefik:/etc/traefik", {}, "closed"],
   ["a file without a middleware", "./t.yml:/traefik.yml", { "t.yml": "api: {}" }, "open"],
 ])("protects a site as Traefik's entry point does in %s", (_, mount, files, expected) => {
