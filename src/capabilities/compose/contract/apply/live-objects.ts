@@ -8,18 +8,20 @@ import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
 import type { RequestSession } from "../../../../api/typed-requests.ts";
 import { inParallel } from "../../../../lib/in-parallel.ts";
 import type { Converted } from "../convert/convert-project.ts";
+import { listMovedConfigMaps } from "../convert/moved-variables.ts";
 import { possibleClaimNames } from "../separate-project.ts";
 import { isClaimObject, workloadKinds } from "../workload-data.ts";
 
 const requestsAtOnce = 8;
 
-/** Returns the claims and workloads of the namespace, and the other objects that have the names of the project's. */
+/** Returns the claims and workloads of the namespace, their ConfigMaps of variables, and the objects with the names of the project's. */
 export async function readLiveObjects(session: RequestSession, project: Converted): Promise<PlainObject[]> {
   const listed = await listClaimsAndWorkloads(session, project);
   const others = project.objects
     .map(({ object }) => object)
     .filter(({ kind }) => kind !== "Namespace" && !listed.some((each) => each.kind === kind));
-  return [...listed, ...(await fetchLiveObjects(session, others))];
+  const moved = listed.flatMap(listMovedConfigMaps);
+  return [...listed, ...(await fetchLiveObjects(session, [...others, ...moved]))];
 }
 
 /** Fetches the live versions of the objects. Leaves out those that do not exist, or that the user may not read. */

@@ -91,8 +91,13 @@ export function adaptProjectToNamespace(converted: Converted, options: FitOption
     const renamed = separated.objects.get(given);
     if (renamed === undefined) return [];
     const object = keepEarlierSelector(renamed, live);
-    const note = (text: string) => notes.push({ ...at, text });
-    return keepMovedVariables(object, { project: project.objects, live }, note).map((each) => ({ object: each, at }));
+    const kept = keepMovedVariables(object, { project: project.objects, live }, ({ key, configMap, isNew }) => {
+      const text = `the dashboard has moved ${key} to the ConfigMap ${configMap}, which the role view can read: to keep it secret, remove the variable there, and apply again`;
+      if (isNew && !isForced)
+        throw new ComposeError(at, force === undefined ? text : `${text}. If its new value is no secret, use ${force}`);
+      notes.push({ ...at, text });
+    });
+    return kept.map((each) => ({ object: each, at }));
   });
   return { ...converted, objects, notes };
 }

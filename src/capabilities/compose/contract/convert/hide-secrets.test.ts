@@ -1,6 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
-import { keepMovedVariables } from "./moved-variables.ts";
+import { converted, loaded } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { convertProject } from "./convert-project.ts";
+import { adaptProjectToNamespace } from "./fit-project.ts";
+import { listMovedConfigMaps } from "./moved-variables.ts";
 
 const variables = 'PW=hunter2\nQUOTED="it\'s"\nWEB_PORT=81\nOFF=false';
 
@@ -65,17 +67,28 @@ describe("a value", () => {
     );
   });
 
-  it("stays in the ConfigMap to which the dashboard has moved it, with a warning", () => {
-    const { all, find } = convertService("environment: [ROOM=$PW]");
-    const env = [{ name: "ROOM", valueFrom: { configMapKeyRef: { name: "db-variables", key: "ROOM" } } }];
-    const live = structuredClone(find("Deployment", "db"));
-    live.spec.template.spec.containers[0].env = env;
-    const notes: string[] = [];
-    const kept = keepMovedVariables(find("Deployment", "db"), { project: all, live: [live] }, (text) =>
-      notes.push(text),
-    );
-    expect(kept).toMatchObject([{ data: { ROOM: "hunter2" } }, live]);
-    expect(notes).toEqual([expect.stringContaining("has moved ROOM to the ConfigMap db-variables")]);
+  describe("that the dashboard has moved to a ConfigMap", () => {
+    function adapt(stored: string, isForced = false) {
+      const file = "services: {db: {image: db, environment: [ROOM=hunter2]}}";
+      const workload = converted(file).find("Deployment", "db");
+      const valueFrom = { configMapKeyRef: { name: "db-variables", key: "ROOM" } };
+      workload.spec.template.spec.containers[0].env = [{ name: "ROOM", valueFrom }];
+      const live = [workload, ...listMovedConfigMaps(workload).map((each) => ({ ...each, data: { ROOM: stored } }))];
+      const options = { live, earlier: [], isForced, force: "--force", isFile: () => false };
+      const { objects, notes } = adaptProjectToNamespace(convertProject(loaded(file), {}), options);
+      return { data: objects.find(({ object }) => object.kind === "ConfigMap")?.object["data"], notes };
+    }
+
+    it("stays there while it is the same, with a warning", () => {
+      const { data, notes } = adapt("hunter2");
+      expect(data).toEqual({ ROOM: "hunter2" });
+      expect(JSON.stringify(notes)).toContain("has moved ROOM to the ConfigMap db-variables");
+    });
+
+    it("is changed there only by force", () => {
+      expect(() => adapt("old")).toThrow("If its new value is no secret, use --force");
+      expect(adapt("old", true).data).toEqual({ ROOM: "hunter2" });
+    });
   });
 });
 
