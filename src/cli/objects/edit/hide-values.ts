@@ -30,7 +30,7 @@ export async function hideValues(
   const result = new Map(variables);
   for (const [variable, source] of plain) {
     const encoded = base64OfText(source?.value ?? "");
-    const key = Object.keys(data).find((each) => data[each] === encoded) ?? String(Object.keys(data).length + 1);
+    const key = Object.keys(data).find((each) => data[each] === encoded) ?? nextKey(data);
     data[key] = encoded;
     result.set(variable, { valueFrom: { secretKeyRef: { name, key } } });
   }
@@ -42,4 +42,9 @@ export async function hideValues(
     body: { metadata: { name, ...stored?.metadata, ownerReferences }, data },
   });
   return result;
+}
+
+/** The number after the highest, since a user may have deleted keys. */
+function nextKey(data: Readonly<Record<string, string>>): string {
+  return String(Math.max(0, ...Object.keys(data).map(Number).filter(Number.isInteger)) + 1);
 }
