@@ -1,8 +1,10 @@
 /** Decides what is kept of an application whose objects are deleted one by one. Pure. */
+
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { applicationKey } from "../../../api/rules/applications/application-ref.ts";
 import type { Application } from "../../../api/rules/applications/find-applications.ts";
+import { annotationsToRestore } from "../../../api/rules/applications/first-created.ts";
 import { findPodTemplate } from "../../../api/rules/applications/object-uses.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
@@ -68,8 +70,10 @@ function isLoginOf({ kind, metadata }: PlainObject, workload: PlainObject): bool
   return imagePullSecrets.some(({ name }) => name === metadata.name);
 }
 
-export function toManifest({ metadata, status: _, ...fields }: PlainObject): PlainObject {
-  const { namespace, name, uid, labels, annotations } = metadata;
+export function toManifest(object: PlainObject): PlainObject {
+  const { metadata, status: _, ...fields } = object;
+  const { namespace, name, uid, labels } = metadata;
+  const annotations = annotationsToRestore(object);
   const managedFields = metadata.managedFields?.filter(({ subresource }) => subresource !== "status");
   return { ...fields, metadata: { namespace, name, uid, labels, annotations, managedFields } };
 }

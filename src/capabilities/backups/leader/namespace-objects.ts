@@ -3,6 +3,8 @@
 import { isClaim, isNamespace, isPod, isService } from "../../../api/kinds/kind-guards.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { formatTime } from "../../../api/meta/time.ts";
+import { annotationsToRestore } from "../../../api/rules/applications/first-created.ts";
+import { plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
 import { applyOrderOf } from "../../../api/rules/manifests/plan-prune.ts";
 import { withRunningValues } from "../../rollouts/contract/values/running-values.ts";
 import { backupsSinceAnnotation, oldestAllowedMs } from "../contract/backups-since.ts";
@@ -28,7 +30,8 @@ export function namespaceManifests(
 function toManifest(stored: ApiObject, request: RestoreRequest): ApiObject {
   const object =
     isClaim(stored) && stored.spec.volumeName !== undefined ? toClaimAwaitingRestore(stored, request) : stored;
-  const { name, namespace, labels, annotations } = object.metadata;
+  const { name, namespace, labels } = object.metadata;
+  const annotations = annotationsToRestore(plainObjectSchema.parse(object));
   const manifest = { ...object, metadata: { name, namespace, labels, annotations }, status: undefined };
   const withSpec = (spec: object) => ({ ...manifest, spec });
   if (isNamespace(object)) {

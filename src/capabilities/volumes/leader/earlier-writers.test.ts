@@ -1,4 +1,5 @@
 /** Workloads that replace others on the same data, with the real command, API, controllers and scheduler. */
+
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,6 +11,7 @@ import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import { isPodReady } from "../../../api/kinds/pod-state.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
+import { namespaceManifests } from "../../backups/leader/namespace-objects.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -130,6 +132,21 @@ it("a twin with another tag and other options waits, until its author allows two
   expect(starts).toEqual(["db"]);
   await apply(workload("twin", { ...twin, strategy: { rollingUpdate: { maxSurge: 1 } } }));
   await waitUntilRunning("db", "twin");
+});
+
+it.each([
+  ["a twin that waited still waits", 60_000, ["db"]],
+  ["workloads of one apply run together again", 0, ["db", "twin"]],
+])("after a restore, %s", async (_, apartMs, expected) => {
+  await apply(workload("db"));
+  await fleet.pass(apartMs);
+  await apply(workload("twin"));
+  const { items } = await fleet.client.list(deploymentResource);
+  for (const deployment of items) await fleet.client.remove(deploymentResource, deployment, {});
+  await fleet.until("no pod is left", async () => (await listPods()).length === 0);
+  for (const manifest of namespaceManifests(items, "default", { schedule: "all", backup: "1" })) await apply(manifest);
+  await fleet.pass(60_000);
+  expect((await listPods()).filter(isPodReady).map(({ metadata }) => metadata.labels?.["app"])).toEqual(expected);
 });
 
 it.each([

@@ -1,4 +1,5 @@
 /** Tells a renamed workload from one that shares another's data on purpose. Pure. */
+
 import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "../../../api/kinds/apps/deployment.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -6,6 +7,7 @@ import type { Volume } from "../../../api/kinds/volume.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { parseTime } from "../../../api/meta/time.ts";
 import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
+import { firstCreatedAnnotation } from "../../../api/rules/applications/first-created.ts";
 import { repositoryOf } from "../../../api/rules/images/image-name.ts";
 import { toleratesWriters } from "../../../api/rules/one-writer.ts";
 import { describeVolume } from "../contract/written-data.ts";
@@ -17,7 +19,7 @@ const oneApplyMs = 2_000;
 export function shareOnPurpose(one: ApiObject, other: ApiObject): boolean {
   const both = [one, other];
   return (
-    Math.abs(createdMs(one) - createdMs(other)) < oneApplyMs ||
+    comeFromOneApply(one, other) ||
     both.every(({ metadata }) => metadata.labels?.[composeProjectLabel] !== undefined) ||
     both.some((each) => each.kind === "Job" || overlapsItself(each))
   );
@@ -29,8 +31,14 @@ function overlapsItself(workload: ApiObject): boolean {
   return Number.parseInt(String(surge), 10) > 0;
 }
 
-function createdMs({ metadata }: ApiObject): number {
-  return parseTime(metadata.creationTimestamp ?? "") ?? 0;
+/** Both times must agree: a restore creates all workloads at once, and a renamed export has the original's annotation. */
+function comeFromOneApply({ metadata: one }: ApiObject, { metadata: other }: ApiObject): boolean {
+  const areClose = (first = "", second = "") =>
+    Math.abs((parseTime(first) ?? 0) - (parseTime(second) ?? 0)) < oneApplyMs;
+  return (
+    areClose(one.creationTimestamp, other.creationTimestamp) &&
+    areClose(one.annotations?.[firstCreatedAnnotation], other.annotations?.[firstCreatedAnnotation])
+  );
 }
 
 /** Whether both pods run the same program of the same image repository, with the volume at the same path. */
