@@ -43,6 +43,12 @@ export function toleratesWriters({ spec: { replicas, strategy } }: Deployment): 
   return maxSurge === "25%" ? isZeroAmount(maxUnavailable) : !isZeroAmount(maxSurge);
 }
 
+/** Whether the DaemonSet's author has asked that a new pod starts beside the old one. */
+export function hasSurge({ spec: { updateStrategy } }: DaemonSet): boolean {
+  const { type, rollingUpdate } = updateStrategy;
+  return type === "RollingUpdate" && rollingUpdate !== undefined && !isZeroAmount(rollingUpdate.maxSurge);
+}
+
 export function isSharedClaim({ persistentVolumeClaim }: Volume, namespace: string, claims: Claims): boolean {
   const claim = persistentVolumeClaim && claims.get(`${namespace}/${persistentVolumeClaim.claimName}`);
   return claim?.spec.accessModes?.includes("ReadWriteMany") === true;

@@ -1,23 +1,18 @@
 /** Ends the credentials of a state that is being restored, because it lacks the revocations that came after it was saved. */
 
 import { randomUUID } from "node:crypto";
+import { accountTokenType, accountUidAnnotation } from "../../api/account-token.ts";
 import { tokenSecretType as joinTokenType } from "../../api/board-token.ts";
 import { type Secret, secretResource } from "../../api/kinds/secret.ts";
 import { serviceAccountResource } from "../../api/kinds/service-account.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { Resource } from "../../api/resource.ts";
 import { tokenReplacedAnnotation } from "../../api/token-replaced.ts";
-import {
-  accessGrants,
-  accountUidAnnotation,
-  telemetryGrants,
-  tokenSecretType,
-} from "../../protocol/access/account-grants.ts";
+import { accessGrants, telemetryGrants } from "../../protocol/access/account-grants.ts";
 import { dashboardAccount, deviceSecretType, linkSecretType } from "../../protocol/dashboard-sign-in.ts";
 import type { Mutation, StoreReader } from "../../store/types.ts";
 import type { EncryptionKey } from "../encryption/keyring.ts";
-import { readPrimaryKeyId } from "../encryption/primary-key.ts";
-import { decryptValue, encryptValue } from "../encryption/value-cipher.ts";
+import { openStoredSecrets } from "../encryption/stored-secrets.ts";
 import { decodeObject, encodeObject } from "../storage/object-codec.ts";
 import { collectionPrefix } from "../storage/object-key.ts";
 import { revokeAllCertificates } from "./certificate-records.ts";
@@ -30,15 +25,12 @@ export async function endCredentials(
   keys: readonly EncryptionKey[],
   nowMs: number,
 ): Promise<readonly Mutation[]> {
-  const find = (id: string | undefined) => keys.find((each) => each.id === id);
-  const primary = find(await readPrimaryKeyId(reader));
+  const secrets = await openStoredSecrets(reader, keys);
   const mutations = [...(await revokeAllCertificates(reader, nowMs))];
-  for (const { key, value, modRevision } of await readStored(reader, secretResource)) {
-    const secret = decodeObject(decryptValue(key, value, { find }), modRevision) as Secret;
+  for (const { key, ...stored } of await readStored(reader, secretResource)) {
+    const secret = secrets.decode(key, stored);
     if (endedSecretTypes.includes(secret.type ?? "")) mutations.push({ type: "delete", key });
-    if (secret.type !== tokenSecretType) continue;
-    const text = encodeObject(withoutToken(secret));
-    mutations.push({ type: "put", key, value: primary === undefined ? text : encryptValue(key, text, primary) });
+    if (secret.type === accountTokenType) mutations.push(secrets.put(key, withoutToken(secret)));
   }
   for (const { key, value, modRevision } of await readStored(reader, serviceAccountResource)) {
     const account = decodeObject(value, modRevision);

@@ -2,6 +2,7 @@
  * Plans Secrets of the type `kubernetes.io/service-account-token`. They hold a token that does not expire, for programs
  * that cannot renew one. The token ends with its Secret or its service account.
  */
+import { accountAnnotation, accountTokenType, accountUidAnnotation } from "../../api/account-token.ts";
 import type { Secret } from "../../api/kinds/secret.ts";
 import type { ServiceAccount } from "../../api/kinds/service-account.ts";
 import { base64OfText } from "../../api/meta/base64.ts";
@@ -14,19 +15,15 @@ export type TokenSecretStep =
   /** Updates the Secret to `secret`. `needsToken`: the token must still be added to it. */
   | { readonly step: "fill"; readonly secret: Secret; readonly needsToken: boolean };
 
-const tokenSecretType = "kubernetes.io/service-account-token";
-const nameAnnotation = "kubernetes.io/service-account.name";
-const uidAnnotation = "kubernetes.io/service-account.uid";
-
 /** The name of the service account; undefined for Secrets of other types. */
 export function accountNameOf({ type, metadata }: Secret): string | undefined {
-  return type === tokenSecretType ? metadata.annotations?.[nameAnnotation] : undefined;
+  return type === accountTokenType ? metadata.annotations?.[accountAnnotation] : undefined;
 }
 
 export function planTokenSecret(secret: Secret, account: ServiceAccount | undefined, caPem: string): TokenSecretStep {
   const { metadata, data } = secret;
   if (accountNameOf(secret) === undefined || metadata.deletionTimestamp !== undefined) return { step: "none" };
-  const knownUid = metadata.annotations?.[uidAnnotation];
+  const knownUid = metadata.annotations?.[accountUidAnnotation];
   const uid = account?.metadata.uid;
   if (uid === undefined || (knownUid !== undefined && knownUid !== uid)) return { step: "remove" };
   const known = { "ca.crt": base64OfText(caPem), namespace: base64OfText(metadata.namespace ?? "") };
@@ -37,7 +34,7 @@ export function planTokenSecret(secret: Secret, account: ServiceAccount | undefi
   if (isComplete && !needsToken && knownUid === uid) return { step: "none" };
   const annotations = {
     ...metadata.annotations,
-    [uidAnnotation]: uid,
+    [accountUidAnnotation]: uid,
     ...(isOfFormerCa && { [tokenReplacedAnnotation]: "true" }),
   };
   return {

@@ -1,5 +1,6 @@
 /** Grants for people and for readers of the public topics. Each is a ServiceAccount with one role and one token. */
 
+import { accountAnnotation, accountTokenType } from "../../api/account-token.ts";
 import { collectionPath, objectPath } from "../../api/resource-path.ts";
 import { hasStatus, httpStatus, ignoreStatus, type SendRequest } from "../../api/send-request.ts";
 import { tokenReplacedAnnotation } from "../../api/token-replaced.ts";
@@ -26,10 +27,6 @@ export const telemetryGrants: GrantKind = {
 };
 export const accessGrants: GrantKind = { command: "access", namespace: "bramble-access", label: accessGrantLabel };
 
-export const tokenSecretType = "kubernetes.io/service-account-token";
-export const accountAnnotation = "kubernetes.io/service-account.name";
-export const accountUidAnnotation = "kubernetes.io/service-account.uid";
-
 /** Builds the objects of a grant. The leader writes a token that never expires into `secret`. */
 export function buildGrant({ command, namespace, label }: GrantKind, name: string, role: HeldRole) {
   const labels = { [label]: name };
@@ -50,7 +47,7 @@ export function buildGrant({ command, namespace, label }: GrantKind, name: strin
     secret: {
       apiVersion: "v1",
       kind: "Secret",
-      type: tokenSecretType,
+      type: accountTokenType,
       metadata: { namespace, name: grantSecretName(name), labels, annotations: { [accountAnnotation]: name } },
     },
   };

@@ -1,5 +1,7 @@
 /** Lists all credentials of the fleet, except the certificates of boards and the tokens of pods. */
+
 import { z } from "zod";
+import { accountAnnotation, accountTokenType } from "../../api/account-token.ts";
 import { apiPath } from "../../api/api-path.ts";
 import { collectionPath, objectPath } from "../../api/resource-path.ts";
 import type { SendRequest } from "../../api/send-request.ts";
@@ -7,14 +9,12 @@ import type { ClientCertificate } from "../certificates-exchange.ts";
 import { dashboardAccount, deviceSecretType } from "../dashboard-sign-in.ts";
 import {
   accessGrants,
-  accountAnnotation,
   endedGrantNote,
   type GrantKind,
   grantSecretName,
   listGrants,
   revokeGrant,
   telemetryGrants,
-  tokenSecretType,
 } from "./account-grants.ts";
 import { type Binding, findRoles, listBindings, removeSubject, type Subject } from "./bindings.ts";
 import { certificateId, revokeCertificates } from "./certificates.ts";
@@ -200,7 +200,7 @@ async function listJoinTokens({ send, nowMs }: Survey): Promise<Credential[]> {
 /** Lists the ServiceAccount tokens stored in Secrets, which never expire. Skips those that belong to a grant. */
 async function listAccountTokens(survey: Survey): Promise<Credential[]> {
   const secrets = await listStored(survey.send, collectionPath(secretKind), {
-    fieldSelector: `type=${tokenSecretType}`,
+    fieldSelector: `type=${accountTokenType}`,
   });
   return secrets.flatMap(({ metadata }) => {
     const { namespace, name, uid, labels, annotations, finalizers, creationTimestamp } = metadata;

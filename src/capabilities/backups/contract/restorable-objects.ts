@@ -1,5 +1,6 @@
 /** Chooses the objects that bring a namespace back, from a backup or from the trash. Pure. */
 
+import { accountTokenType } from "../../../api/account-token.ts";
 import { isClaim, isPod, isSecret } from "../../../api/kinds/kind-guards.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
@@ -22,7 +23,7 @@ export function isRestorable(object: ApiObject): boolean {
   if (object.kind === "Endpoints" && object.metadata.labels?.[managedByLabel] === managedByThis) return false;
   // A stamped copy belongs to a revision, and revisions are not restored.
   if (isCopyName(object.metadata.name) && isSecret(object)) return false;
-  if (isSecret(object)) return object.type !== "kubernetes.io/service-account-token";
+  if (isSecret(object)) return object.type !== accountTokenType;
   return isClaim(object) ? !isTemporaryClaim(object) : controllerOf(object) === undefined;
 }
 

@@ -1,12 +1,10 @@
 /** Creates a fleet from the state in a backup. Each claim gets its data when its first pod has a board. */
 
 import { randomUUID } from "node:crypto";
-import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
+import { secretResource } from "../../../api/kinds/secret.ts";
 import type { EncryptionKey } from "../../../apiserver/encryption/keyring.ts";
-import { readPrimaryKeyId } from "../../../apiserver/encryption/primary-key.ts";
-import { decryptValue, encryptValue } from "../../../apiserver/encryption/value-cipher.ts";
+import { openStoredSecrets } from "../../../apiserver/encryption/stored-secrets.ts";
 import { readSuccession } from "../../../apiserver/joining/stored-succession.ts";
-import { decodeObject, encodeObject } from "../../../apiserver/storage/object-codec.ts";
 import { objectKey } from "../../../apiserver/storage/object-key.ts";
 import { assert } from "../../../lib/assert.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -129,11 +127,8 @@ async function updateCredentialsSecret(
   const key = objectKey(secretResource, { namespace: destinationNamespace, name });
   const stored = await reader.get(key);
   if (stored === undefined) return [];
-  const find = (id: string | undefined) => keys.find((each) => each.id === id);
-  const secret = decodeObject(decryptValue(key, stored.value, { find }), stored.modRevision) as Secret;
+  const secrets = await openStoredSecrets(reader, keys);
+  const secret = secrets.decode(key, stored);
   const given = Object.entries(credentials).map(([name, text]) => [name, Buffer.from(text).toString("base64")]);
-  const renewed: Secret = { ...secret, data: { ...secret.data, ...Object.fromEntries(given) } };
-  const value = encodeObject(renewed);
-  const primary = find(await readPrimaryKeyId(reader));
-  return [{ type: "put", key, value: primary === undefined ? value : encryptValue(key, value, primary) }];
+  return [secrets.put(key, { ...secret, data: { ...secret.data, ...Object.fromEntries(given) } })];
 }

@@ -2,7 +2,9 @@
  * The list of what a stolen board had. It is kept in a Secret, because it has digests of other Secrets' values, from
  * which weak passwords could be guessed.
  */
+
 import { z } from "zod";
+import { accountTokenType } from "../../../api/account-token.ts";
 import type { ConfigMap } from "../../../api/kinds/config-map.ts";
 import type { Secret } from "../../../api/kinds/secret.ts";
 import { rootCaName } from "../../../api/root-ca-name.ts";
@@ -82,7 +84,7 @@ export function mayOpenAnyRepository({ id }: Exposure): boolean {
 export function toExposure(holding: Holding, fleet: FleetSecrets): Exposure {
   const secret = holding.secret && fleet.secret(holding.secret.namespace, holding.secret.name);
   if (secret === undefined) return holding;
-  const isToken = secret.type === "kubernetes.io/service-account-token";
+  const isToken = secret.type === accountTokenType;
   // For a TLS Secret, track only the private key: a new certificate for a stolen key is still unsafe.
   const usual = secret.type === "kubernetes.io/tls" ? ["tls.key"] : isToken ? ["token"] : undefined;
   const keys = holding.secret?.keys ?? usual;

@@ -1,7 +1,7 @@
 /** Finds workloads whose strategy would start a new pod on data that the old pod still writes. Pure. */
 import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "../../../api/kinds/apps/deployment.ts";
-import { hasExclusiveData } from "../../../api/rules/one-writer.ts";
+import { hasExclusiveData, hasSurge } from "../../../api/rules/one-writer.ts";
 import type { Workload } from "../../../api/rules/workload-template.ts";
 
 /** Whether the workload's own strategy would let two versions write the same data. */
@@ -13,11 +13,5 @@ export function overlapsWriters(workload: Workload): workload is Deployment | Da
 
 function overlapsPods(workload: Deployment | DaemonSet): boolean {
   // Even without a surge, a Deployment creates the new pod while the old one is shutting down.
-  if (workload.kind === "Deployment") return workload.spec.strategy.type !== "Recreate";
-  const { type, rollingUpdate } = workload.spec.updateStrategy;
-  return type === "RollingUpdate" && hasSurge(rollingUpdate);
-}
-
-function hasSurge(limits: { readonly maxSurge: number | string } | undefined): boolean {
-  return Number.parseInt(`${limits?.maxSurge}`, 10) > 0;
+  return workload.kind === "Deployment" ? workload.spec.strategy.type !== "Recreate" : hasSurge(workload);
 }

@@ -9,7 +9,7 @@ import { parseTime } from "../../../api/meta/time.ts";
 import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
 import { firstCreatedAnnotation } from "../../../api/rules/applications/first-created.ts";
 import { repositoryOf } from "../../../api/rules/images/image-name.ts";
-import { toleratesWriters } from "../../../api/rules/one-writer.ts";
+import { hasSurge, toleratesWriters } from "../../../api/rules/one-writer.ts";
 import { describeVolume } from "../contract/written-data.ts";
 
 /** Workloads that were created closer together than this come from one apply. */
@@ -27,8 +27,7 @@ export function shareOnPurpose(one: ApiObject, other: ApiObject): boolean {
 
 function overlapsItself(workload: ApiObject): boolean {
   if (workload.kind === "Deployment") return toleratesWriters(workload as Deployment);
-  const surge = workload.kind === "DaemonSet" && (workload as DaemonSet).spec.updateStrategy.rollingUpdate?.maxSurge;
-  return Number.parseInt(String(surge), 10) > 0;
+  return workload.kind === "DaemonSet" && hasSurge(workload as DaemonSet);
 }
 
 /** Both times must agree: a restore creates all workloads at once, and a renamed export has the original's annotation. */
