@@ -554,6 +554,23 @@ spec:
     expect(err).toMatch(/^Trying again for up to 120 s: b1 does not answer\nbramble: .*web was deleted\n$/);
   });
 
+  it("pauses after a watch that the server has ended at once", async () => {
+    await bramble("apply", "-f", manifest(deployment));
+    const real = fleet.api.asTransport(administrator);
+    let watches = 0;
+    const api: ApiTransport = {
+      request: (...request) => real.request(...request),
+      // biome-ignore lint/correctness/useYield: it ends without an event
+      async *watch() {
+        watches += 1;
+        expect(watches).toBe(1);
+      },
+    };
+    const meanwhile = async () => void (await bramble("delete", "deployment", "web"));
+    const actions = { connect: async () => connectionTo(api) };
+    expect((await brambleCommand("rollout status deployment/web", { actions, meanwhile })).err).toMatch("was deleted");
+  });
+
   it("gives up when the voter stays away", async () => {
     const result = await followWhileVoterIsAway(Number.POSITIVE_INFINITY);
     expect(result).toMatchObject({ code: 1, err: expect.stringMatching(/\nbramble: b1 does not answer\n$/) });

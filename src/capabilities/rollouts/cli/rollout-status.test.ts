@@ -1,15 +1,10 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { administrator } from "../../../../test/support/apiserver/test-api.ts";
-import {
-  imageOf,
-  RolloutFleet,
-  web,
-} from "../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import { imageOf, RolloutFleet } from "../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
-import { boardUnreachable } from "../../../api/rules/scheduling/board-taints.ts";
 import { accountTransport } from "../../../apiserver/authorization/account-transport.ts";
 
 let fleet: RolloutFleet;
@@ -28,6 +23,8 @@ async function bramble(line: string, api = fleet.small.test.api.asTransport(admi
 }
 
 const rollout = (verb: string) => bramble(`rollout ${verb} ds/web`);
+/** Until the pods of a stage without `waitSeconds` have lasted. */
+const lastStageMs = 70_000;
 
 it("shows each board's step, and steers the stages", async () => {
   await fleet.setPolicy({
@@ -59,6 +56,7 @@ it("shows each board's step, and steers the stages", async () => {
   await fleet.says("paused");
   await rollout("resume");
   expect((await rollout("approve")).out).toBe("daemonset.apps/web: stage rest approved\n");
+  await fleet.small.pass(lastStageMs);
   expect((await rollout("status")).out).toContain('daemonset "web" rolled out, except on boards that have gone back');
 });
 
@@ -142,11 +140,7 @@ it("lets a user of one namespace wait for the same boards, and names those that 
   expect(await status()).toContain("Waiting for daemonset");
   await rollout("unpin --board b4");
   await rollout("approve");
-  await fleet.small.pass(3_000);
-  expect(await status()).toContain("left behind (did not work before: b1)");
-  const { metadata = web } = (await fleet.pods()).find(({ spec }) => spec.nodeName === "b4") ?? {};
-  const conditions = [{ type: "Ready", status: "False", reason: boardUnreachable }];
-  await fleet.small.client.mergePatchStatus(podResource, metadata, { status: { conditions } });
+  await fleet.small.pass(lastStageMs);
   expect(await status()).toContain("left behind (did not work before: b1; offline: b4)");
 });
 
@@ -294,5 +288,7 @@ it("reports success only when the last stage's pods have lasted", async () => {
   await fleet.small.pass(10_000);
   expect((await rollout("status --watch=false")).out).not.toContain("successfully rolled out");
   await fleet.small.pass(60_000);
-  expect((await rollout("status --watch=false")).out).toContain("successfully rolled out");
+  const { out } = await rollout("status --watch=false");
+  expect(out).toContain("successfully rolled out");
+  expect(out).not.toContain("waits");
 });

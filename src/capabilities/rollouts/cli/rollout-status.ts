@@ -121,11 +121,14 @@ async function waitForWorkloadChange(
   const timer = setTimeout(() => over.abort(), checkEveryMs);
   const ended = AbortSignal.any([signal, over.signal]);
   try {
+    let hasChanged = false;
     for await (const { type } of session.api.watch({ method: "GET", path, query }, ended)) {
-      // An ERROR event means that the resourceVersion is too old to watch from.
-      if (type === "ERROR") await session.io.pause(checkEveryMs);
-      if (type !== "BOOKMARK") break;
+      if (type === "BOOKMARK") continue;
+      hasChanged = type !== "ERROR";
+      break;
     }
+    // The server has ended the watch at once, or the resourceVersion is too old to watch from.
+    if (!hasChanged && !ended.aborted) await session.io.pause(checkEveryMs);
   } catch (error) {
     if (!ended.aborted) throw error;
   } finally {
@@ -185,7 +188,9 @@ function createProgressPrinter(
       throw new UsageError((await reportFailure(session, target, workload, known, pods.unready)) ?? failed);
     }
     const progress = describeRolloutProgress(kind, name, workload);
-    const wait = known && formatWaitReason(known);
+    // The fleet goes on watching a version that has lasted, but the command does not wait for that.
+    const isOnlyWatched = progress.done && known?.hasLasted === true && known.approval === undefined;
+    const wait = known === undefined || isOnlyWatched ? undefined : formatWaitReason(known);
     if (wait !== undefined && wait !== shownWait) out(`${wait}\n`);
     shownWait = wait;
     // The pods of a version that is being restored must not count as a successful rollout.
