@@ -1,4 +1,4 @@
-/** One board of three dies, and one command lets its applications go on: from copies, from a backup, or not at all. */
+/** One board of three dies, and one command lets its applications go on: from copies, from a backup, or empty. */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { messageOf } from "../../src/lib/errors.ts";
@@ -82,6 +82,7 @@ it("one command recovers every application that has copies or a backup, and name
   expect(notes).toEqual(["copied", "copied", "saved", "saved"]);
   await eventually(async () => expect((await user.readyPods(1, "app=clock"))[0]?.spec.nodeName).not.toBe("b3"));
 
-  await user.kubectl("delete deployment/diary pvc/diary --wait=false");
-  expect(await user.bramble("volume promote --board b3 --yes")).not.toMatch(/shop|wiki/);
+  expect(await user.bramble("volume promote --board b3 --yes --start-empty")).not.toMatch(/shop|wiki/);
+  await eventually(async () => expect((await user.readyPods(1, "app=diary"))[0]?.spec.nodeName).not.toBe("b3"));
+  expect(await inPod("diary", "ls /data")).toBe("");
 }, 900_000);
