@@ -1,4 +1,8 @@
-/** What clients of a Service notice when a board with some of its replicas loses its power. */
+/**
+ * What clients of a Service notice when a board with some of its replicas loses its power.
+ *
+ * @module-tag long
+ */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";

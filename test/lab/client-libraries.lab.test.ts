@@ -1,4 +1,8 @@
-/** Programs that speak to the fleet through Kubernetes' own client libraries, through a voter that does not lead. */
+/**
+ * Programs that speak to the fleet through Kubernetes' own client libraries, through a voter that does not lead.
+ *
+ * @module-tag long
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";

@@ -1,4 +1,8 @@
-/** Three boards run a DaemonSet that a person applies with kubectl, and the pods of `bramble doctor --fleet`. */
+/**
+ * Three boards run a DaemonSet that a person applies with kubectl, and the pods of `bramble doctor --fleet`.
+ *
+ * @module-tag long
+ */
 import { spawnSync } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";

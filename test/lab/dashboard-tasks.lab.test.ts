@@ -1,4 +1,8 @@
-/** The everyday tasks of a fleet's owner, in Chromium on two real boards, without a terminal or YAML. */
+/**
+ * The everyday tasks of a fleet's owner, in Chromium on two real boards, without a terminal or YAML.
+ *
+ * @module-tag long
+ */
 import { afterAll, beforeAll } from "vitest";
 import type { Browser } from "../dashboard/browser.ts";
 import { describeAlertTasks } from "./dashboard-tasks/alert-tasks.ts";

@@ -1,4 +1,8 @@
-/** Parts of one board are broken as on real boards. The board repairs what it can, and says what it cannot. */
+/**
+ * Parts of one board are broken as on real boards. The board repairs what it can, and says what it cannot.
+ *
+ * @module-tag long
+ */
 import { dirname } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { runTool } from "../../scripts/releasing/run-tool.ts";

@@ -1,4 +1,8 @@
-/** Images without a registry and from one, on boards with Docker 20.10, Docker 26 and the containerd store. */
+/**
+ * Images without a registry and from one, on boards with Docker 20.10, Docker 26 and the containerd store.
+ *
+ * @module-tag long
+ */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

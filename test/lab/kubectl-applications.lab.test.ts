@@ -1,4 +1,8 @@
-/** What people do to applications with kubectl: replicas, updates, Services and names, also when a board is lost. */
+/**
+ * What people do to applications with kubectl: replicas, updates, Services and names, also when a board is lost.
+ *
+ * @module-tag long
+ */
 import { applicationSessions } from "./application-sessions.ts";
 import { playSessions } from "./play-sessions.ts";
 

@@ -1,3 +1,8 @@
+/**
+ * What the owner of a real fleet hears of its trouble: in the browser, in the topics, from the command and at a receiver.
+ *
+ * @module-tag long
+ */
 import { dirname } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -348,7 +353,7 @@ describe("a fleet that loses boards", () => {
     await row("web").getByText("Running").waitFor({ timeout: timeoutMs });
   });
 
-  it("misses no incident while its leader changes, and never gives one a second id", { tags: "long" }, async () => {
+  it("misses no incident while its leader changes, and never gives one a second id", async () => {
     const changes = 10;
     const names = Array.from({ length: 2 * changes }, (_, index) => `lost-${index}-x`);
     const changeLeader = async () => {

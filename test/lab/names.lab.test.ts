@@ -1,4 +1,8 @@
-/** Names on three boards while bramble, links and resolvers come and go. */
+/**
+ * Names on three boards while bramble, links and resolvers come and go.
+ *
+ * @module-tag long
+ */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { brambleProcess } from "./bramble-process.ts";

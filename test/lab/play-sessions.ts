@@ -28,11 +28,6 @@ const withRegistry = "tutorial-private-image";
 const longSessions = [
   "tutorial-ingress",
   "tutorial-policies",
-  "replicas",
-  "names",
-  "endpoints",
-  "service-traffic",
-  "lost-board",
   "first-fleet.md",
 ];
 

@@ -1,4 +1,8 @@
-/** Clients of a Service lose no request while its pods, the boards' bramble and the fleet's leader change. */
+/**
+ * Clients of a Service lose no request while its pods, the boards' bramble and the fleet's leader change.
+ *
+ * @module-tag long
+ */
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -145,7 +149,7 @@ describe("a Service that is asked a hundred times a second loses no request", ()
       await isRolledOut();
     }));
 
-  it("while it is scaled to 2, to 8 and back", { tags: "long" }, () =>
+  it("while it is scaled to 2, to 8 and back", () =>
     losesNothing(async () => {
       for (const replicas of [2, 8, 2, 6]) {
         await lab.kubectl(["scale", "deployment/web", `--replicas=${replicas}`]);
@@ -164,7 +168,7 @@ describe("a Service that is asked a hundred times a second loses no request", ()
       await moveStickyTo(81);
     }));
 
-  it("while the fleet's leader is lost, and in a rolling update under the next one", { tags: "long" }, () =>
+  it("while the fleet's leader is lost, and in a rolling update under the next one", () =>
     losesNothing(async () => {
       const leader = await leaderOf(lab);
       await restart(leader, "SIGKILL");

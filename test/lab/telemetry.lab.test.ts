@@ -1,4 +1,8 @@
-/** What a tool hears of a fleet with a granted token, and when a board's power is cut. */
+/**
+ * What a tool hears of a fleet with a granted token, and when a board's power is cut.
+ *
+ * @module-tag long
+ */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { chartsPath, chartsSchema } from "../../src/capabilities/history/contract/charts.ts";

@@ -1,4 +1,8 @@
-/** Used boards: what else runs on them, their clocks, and a fleet whose clocks are wrong. */
+/**
+ * Used boards: what else runs on them, their clocks, and a fleet whose clocks are wrong.
+ *
+ * @module-tag long
+ */
 import { spawn } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { join } from "node:path";

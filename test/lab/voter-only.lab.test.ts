@@ -1,4 +1,8 @@
-/** Two boards and a NAS, b3, which only votes: it has no engine, and its bramble runs as nobody. A laptop is their client. */
+/**
+ * Two boards and a NAS, b3, which only votes: it has no engine, and its bramble runs as nobody. A laptop is their client.
+ *
+ * @module-tag long
+ */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -167,7 +171,7 @@ describe("two boards and the third voter", () => {
   });
 });
 
-describe("the end of a voter-only machine", { tags: ["long"] }, () => {
+describe("the end of a voter-only machine", () => {
   it("is a problem while it is away", async () => {
     const status = () => bramble("b1", "status").catch(String);
     await lab.unplug("b3");
