@@ -97,6 +97,8 @@ it("says at the second apply what changes, and then changes it", { timeout: 400_
 
 it("changes the source's project once a person accepts that", { timeout: 400_000 }, async () => {
   const [, command = ""] = /you run: bramble (.*accept=\w+)/.exec(await readCondition()) ?? [];
+  // The project mounts a host path, which the source's account may do only in a trusted namespace.
+  await kubectl("label namespace default pod-security.kubernetes.io/enforce=privileged");
   await kubectl(command);
   await expect.poll(() => countStarts("deployment/wiki"), soon).toBe(2);
   await expect.poll(readCondition, soon).toMatch(/is applied: (?!.*earlier release)/);

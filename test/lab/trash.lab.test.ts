@@ -192,7 +192,7 @@ it("a person lets a volume whose directory is gone begin empty, once", async () 
   }
 });
 
-it("a trash that is larger than the free space is restored, and makes way for a pod that writes", async () => {
+it("a trash that is larger than the free space is restored, and a pod that fills the disk does not push it out", async () => {
   await kubectl("cordon b3");
   await kubectl("apply -f -", {
     apiVersion: "storage.k8s.io/v1",
@@ -212,9 +212,11 @@ it("a trash that is larger than the free space is restored, and makes way for a 
   await deployWithNote("camera", "busy", "ssd");
   expect(await bramble("volume trash list -n films")).toContain("its volume was deleted");
   await inPod("camera", "dd if=/dev/zero of=/data/first bs=1M count=20");
+  await expect(inPod("camera", "dd if=/dev/zero of=/data/second bs=1M count=30")).rejects.toThrow("No space left");
+  expect(await bramble("volume trash list -n films")).toContain("its volume was deleted");
+  await bramble("volume trash empty -n films --yes");
   await expect.poll(() => bramble("volume trash list -n films"), patiently).toBe("The trash is empty.\n");
-  await inPod("camera", "dd if=/dev/zero of=/data/second bs=1M count=30");
-  await expect.poll(() => kubectl("get events"), patiently).toContain("TrashEmptiedEarly");
+  await expect.poll(() => inPod("camera", "dd if=/dev/zero of=/data/second bs=1M count=30"), patiently).toBeDefined();
 });
 
 it("on a nearly full disk a deletion warns, and the trash keeps a small claim", async () => {

@@ -11,11 +11,11 @@ import type { AnyResource } from "../../../../../api/resource.ts";
 import { imagePinName } from "../../../../../api/rules/images/pod-images.ts";
 import { revisionsOf } from "../../../../../api/rules/workload-revisions.ts";
 import { ApiClient } from "../../../../../client/api-client.ts";
+import { namespaceManifests } from "../../../../backups/leader/namespace-objects.ts";
 import { imagePinResource } from "../../../../images/contract/image-pin.ts";
 import { secretHolding } from "../../../../theft/contract/holding.ts";
 import { stampedValueHoldings } from "../../../../theft/contract/holdings/variant-holdings.ts";
 import { theftRecord, toExposure } from "../../../../theft/contract/theft-record.ts";
-import { withRunningValues } from "../../../contract/values/running-values.ts";
 
 let fleet: RolloutFleet;
 /** The boards on which a pod has started with each value of MODE. */
@@ -136,9 +136,8 @@ describe.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("a %s", (kind
       fleet.small.test.get(path),
     );
     const objects = (await Promise.all(lists)).flatMap(({ body }) => body.items);
-    expect(withRunningValues(objects).filter(({ metadata }) => metadata.name === "sensor")).toMatchObject([
-      { data: { MODE: "one" } },
-    ]);
+    const restored = namespaceManifests(objects, "default", { schedule: "all", backup: "1" });
+    expect(restored.filter(({ metadata }) => metadata.name === "sensor")).toMatchObject([{ data: { MODE: "one" } }]);
     // A key that the workload does not read leaves the undo alone, and a deleted pod returns with the stamped values.
     const { attempt } = (await fleet.status()) ?? {};
     await send("PATCH", `${home}/secrets/db`, { stringData: { unused: "y" } });
