@@ -25,11 +25,7 @@ const root = join(import.meta.dirname, "../..");
 const withRegistry = "tutorial-private-image";
 
 /** Played only with `--long`: a guide or another lab covers each subject, and no other session needs what they leave. */
-const longSessions = [
-  "tutorial-ingress",
-  "tutorial-policies",
-  "first-fleet.md",
-];
+const longSessions = ["tutorial-ingress", "tutorial-policies", "first-fleet.md"];
 
 const noPodsEnd: Step = {
   line: 0,

@@ -155,8 +155,7 @@ describe("a Service that is asked a hundred times a second loses no request", ()
         await lab.kubectl(["scale", "deployment/web", `--replicas=${replicas}`]);
         await waitUntil(`${replicas} pods are ready`, 60_000, async () => (await readyPods()) === replicas);
       }
-    }),
-  );
+    }));
 
   // The clients' boards have Debian 12 and 13, whose nft list the rules that a restarted bramble finds in different forms.
   it("while bramble restarts on every board, after which a changed Service reaches the kernel", () =>
@@ -177,8 +176,7 @@ describe("a Service that is asked a hundred times a second loses no request", ()
       await moveStickyTo(82);
       await lab.kubectl(["set", "env", "deployment/web", "RELEASE=3"]);
       await isRolledOut();
-    }),
-  );
+    }));
 });
 
 /** Returns when the boards of both clients have followed the change. */

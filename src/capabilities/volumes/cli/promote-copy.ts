@@ -32,8 +32,11 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
 
 /** Returns the claim's board if that is offline, and a backup has newer data than every copy. */
 export async function findBoardWithNewerBackup(session: ObjectSession, claim: ClaimName): Promise<string | undefined> {
-  // The promotion reports what the user may not read.
-  const { claims = [] } = (await readOverview(session).catch(ignoreStatus(httpStatus.forbidden))) ?? {};
+  const overview = await readOverview(session).catch((error: unknown) =>
+    // The promotion reports what the user may not read.
+    error instanceof UsageError ? undefined : ignoreStatus(httpStatus.forbidden)(error),
+  );
+  const { claims = [] } = overview ?? {};
   const known = claims.find(({ namespace, name }) => namespace === claim.namespace && name === claim.name);
   const [copy] = known?.offlineMs === undefined ? [] : listCompleteCopies(known);
   return known !== undefined && copy !== undefined && isBackupNewer(known, copy) ? known.node : undefined;
