@@ -31,12 +31,11 @@ const shell = (service: string, line: string) => lab.kubectl(["exec", `deploymen
 const notes = (service: string) => shell(service, "echo $VERSION $(cat /data/notes)").then((out) => out.trim());
 const containers = () => kubectl("get pods -o jsonpath={..containerStatuses[*].containerID}");
 
-/** Its program fails when it finds the file `/tmp/crash`. */
+/** Its program fails when it finds the file `/tmp/crash`, and removes that at its next start. */
 const service = (board: string, image: string) =>
-  `{image: "${image}", user: "999", command: [sh, -c, "until [ -e /tmp/crash ]; do sleep 1; done; exit 1"], stop_grace_period: 1s, deploy: {placement: {constraints: [node.hostname == ${board}]}}}`;
+  `{image: "${image}", user: "999", command: [sh, -c, "rm -f /tmp/crash; until [ -e /tmp/crash ]; do sleep 1; done; exit 1"], stop_grace_period: 1s, deploy: {placement: {constraints: [node.hostname == ${board}]}}}`;
 
 async function crash(service: string): Promise<void> {
-  await shell(service, "touch /tmp/before");
   // The container may end before the command does.
   await shell(service, "touch /tmp/crash").catch(() => {});
   await expect.poll(() => shell(service, "ls /tmp"), soon).toBe("");
@@ -58,7 +57,7 @@ beforeAll(async () => {
     say: () => {},
   });
   const files = [
-    ...busyboxFiles(["sh", "sleep", "cat", "touch", "ls", "tar", "sync"]),
+    ...busyboxFiles(["sh", "sleep", "cat", "touch", "rm", "ls", "tar", "sync"]),
     { name: "tmp/", mode: 0o1777 },
     { name: "data/", mode: 0o700, owner: 999 },
     { name: "data/notes", mode: 0o600, owner: 999, content: "seed\n" },
