@@ -34,7 +34,7 @@ services:
     image: checked:1
     restart: always
     healthcheck: {start_period: 5m, start_interval: 1s}
-    command: [sh, -c, "rm -f /notes/tunnel; sleep 4; touch /notes/tunnel /tmp/up; until [ -e /tmp/crash ]; do sleep 1; done; exit 1"]
+    command: [sh, -c, "rm -f /notes/tunnel /tmp/up /tmp/crash; sleep 4; touch /notes/tunnel /tmp/up; until [ -e /tmp/crash ]; do sleep 1; done; exit 1"]
     stop_grace_period: 3s
   client:
     <<: *common
