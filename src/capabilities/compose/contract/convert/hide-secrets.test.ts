@@ -76,13 +76,17 @@ describe("a value", () => {
       const live = [workload, ...listMovedConfigMaps(workload).map((each) => ({ ...each, data: { ROOM: stored } }))];
       const options = { live, earlier: [], isForced, force: "--force", isFile: () => false };
       const { objects, notes } = adaptProjectToNamespace(convertProject(loaded(file), {}), options);
-      return { data: objects.find(({ object }) => object.kind === "ConfigMap")?.object["data"], notes };
+      const find = (kind: string) => objects.find(({ object }) => object.kind === kind)?.object;
+      expect(find("Deployment")).toMatchObject(workload);
+      return { data: find("ConfigMap")?.["data"], notes };
     }
 
     it("stays there while it is the same, with a warning", () => {
       const { data, notes } = adapt("hunter2");
       expect(data).toEqual({ ROOM: "hunter2" });
-      expect(JSON.stringify(notes)).toContain("has moved ROOM to the ConfigMap db-variables");
+      expect(notes.map(({ text }) => text).filter((text) => text.includes("ROOM"))).toEqual([
+        expect.stringContaining("has moved ROOM to the ConfigMap db-variables"),
+      ]);
     });
 
     it("is changed there only by force", () => {
