@@ -1,7 +1,7 @@
 /** Makes `docs/annotations.md` from the declarations of Bramble's labels, annotations and conditions. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ingressSettingNames } from "../src/capabilities/ingress/contract/ingress-settings.ts";
+import { ingressSettingNames } from "#capabilities/ingress/contract/ingress-settings.ts";
 import { listNames, type Subject, subjects } from "./annotations-for-users.ts";
 
 const source = join(import.meta.dirname, "../src");

@@ -5,7 +5,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { z } from "zod";
-import { messageOf } from "../src/lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import { findShippedPackages } from "./releasing/components.ts";
 import { readArguments } from "./script-arguments.ts";
 

@@ -5,7 +5,7 @@
  */
 import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf } from "../src/lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import { bundledVersion } from "./bundle.ts";
 import { bundleDashboard } from "./bundle-dashboard.ts";
 import { architectures } from "./releasing/architectures.ts";

@@ -1,6 +1,6 @@
 /** The command line of `scripts/build-image`. */
 import { Command } from "commander";
-import { messageOf } from "../src/lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import { buildImage } from "./image/build-image.ts";
 import { knownBoards } from "./image/recipe.ts";
 import { debForArm64 } from "./image/release-package.ts";

@@ -4,9 +4,10 @@
  */
 import { readFileSync } from "node:fs";
 import { basename, join, posix, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { build, type Plugin } from "esbuild";
-import type { Part } from "../src/daemon/parts-format.ts";
-import { assert } from "../src/lib/assert.ts";
+import type { Part } from "#daemon/parts-format.ts";
+import { assert } from "#lib/assert.ts";
 import { nameInRepository } from "./bundle.ts";
 import { findImports, type Import, linkPart, toCommonJs, toFunctions } from "./inline-requires.ts";
 import { dockerodeLoader, leanPackages } from "./lean-packages.ts";
@@ -71,8 +72,10 @@ function readSource(name: string): string {
 
 async function toModule(name: string, source: string): Promise<Module> {
   const code = await toCommonJs(source, "ts");
-  const nameOf = (specifier: string) =>
-    specifier.startsWith(".") ? posix.join(posix.dirname(name), specifier) : specifier;
+  const nameOf = (specifier: string) => {
+    if (specifier.startsWith("#")) return nameInRepository(fileURLToPath(import.meta.resolve(specifier)));
+    return specifier.startsWith(".") ? posix.join(posix.dirname(name), specifier) : specifier;
+  };
   return { name, code, inputs: [name], imports: listImports(code, nameOf) };
 }
 

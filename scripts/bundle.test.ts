@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { runParts } from "../src/daemon/program-parts.ts";
+import { runParts } from "#daemon/program-parts.ts";
 import { bundle } from "./bundle.ts";
 import { bundleParts } from "./bundle-parts.ts";
 import { writeParts } from "./releasing/parts-file.ts";

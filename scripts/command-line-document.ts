@@ -1,7 +1,7 @@
 /** Generates the reference of the command line from the program's own help, as Markdown. Each text stands in it once. */
 import type { Command, Option } from "commander";
-import { configurationSchema } from "../src/cli/configuration.ts";
-import { programOfBramble } from "../test/support/cli/bramble-command.ts";
+import { configurationSchema } from "#cli/configuration.ts";
+import { programOfBramble } from "#test/support/cli/bramble-command.ts";
 import { argumentUsage, capitalize, fullName, listRunnable, optionText } from "./command-help.ts";
 
 /** Most commands take all of these, so the page lists those that do not. */

@@ -3,9 +3,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Command, Option } from "commander";
 import { z } from "zod";
-import { configurationSchema } from "../src/cli/configuration.ts";
-import { defaultConfigurationPath } from "../src/cli/configuration-file.ts";
-import { programOfBramble } from "../test/support/cli/bramble-command.ts";
+import { configurationSchema } from "#cli/configuration.ts";
+import { defaultConfigurationPath } from "#cli/configuration-file.ts";
+import { programOfBramble } from "#test/support/cli/bramble-command.ts";
 import { readArguments } from "./script-arguments.ts";
 
 const propertySchema = z.object({

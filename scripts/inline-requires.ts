@@ -1,6 +1,6 @@
 /** Turns an ES module into a part of the program, which loads each of its imports when it first uses it. */
 import { transform } from "esbuild";
-import { assert } from "../src/lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { buildConstants, inAscii, outputOptions } from "./bundle.ts";
 
 /** A static import, in esbuild's CommonJS. */

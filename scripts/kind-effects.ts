@@ -1,5 +1,5 @@
 /** Which part of Bramble acts on each of Kubernetes' kinds. `docs/kinds.md` is generated from this. */
-import { type AnyResource, qualifiedPlural } from "../src/api/resource.ts";
+import { type AnyResource, qualifiedPlural } from "#api/resource.ts";
 
 const withoutDrivers = "clients only: boards run no CSI drivers";
 

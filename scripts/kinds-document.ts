@@ -1,8 +1,8 @@
 /** Writes the served kinds, the parts of Bramble that use them, and the fields without effect as Markdown. */
-import type { WithoutEffect } from "../src/api/effects/fields-without-effect.ts";
-import { fieldsWithoutEffect } from "../src/api/effects/fields-without-effect.ts";
-import { type AnyResource, apiVersionOfResource, qualifiedPlural } from "../src/api/resource.ts";
-import { builtInKinds } from "../src/daemon/lists/kinds.ts";
+import type { WithoutEffect } from "#api/effects/fields-without-effect.ts";
+import { fieldsWithoutEffect } from "#api/effects/fields-without-effect.ts";
+import { type AnyResource, apiVersionOfResource, qualifiedPlural } from "#api/resource.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { kindEffect } from "./kind-effects.ts";
 
 const { resources } = builtInKinds;

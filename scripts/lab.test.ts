@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { parseOffsetMs } from "../test/lab/lab-clocks.ts";
-import { chooseSystems, ownSystem } from "../test/lab/lab-systems.ts";
+import { parseOffsetMs } from "#test/lab/lab-clocks.ts";
+import { chooseSystems, ownSystem } from "#test/lab/lab-systems.ts";
 
 it("takes a lab's name before the verb, too", () => {
   const program = [join(import.meta.dirname, "lab.ts"), "--name", "no-such-lab", "kubeconfig"];

@@ -2,17 +2,17 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { Command, InvalidArgumentError, Option } from "commander";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { type ModelName, modelNames } from "#test/lab/board-models.ts";
+import { openLab, upLab } from "#test/lab/lab.ts";
+import { enterBoard } from "#test/lab/lab-board.ts";
+import { ownBuild } from "#test/lab/lab-builds.ts";
+import { checkLabName, kubeconfigPath } from "#test/lab/lab-names.ts";
+import { boardNamed, siteNamed } from "#test/lab/lab-record.ts";
+import { labStatus } from "#test/lab/lab-status.ts";
+import { systemNames } from "#test/lab/lab-systems.ts";
+import { removeLab } from "#test/lab/remove-lab.ts";
 import packageJson from "../package.json" with { type: "json" };
-import { messageOf, UsageError } from "../src/lib/errors.ts";
-import { type ModelName, modelNames } from "../test/lab/board-models.ts";
-import { openLab, upLab } from "../test/lab/lab.ts";
-import { enterBoard } from "../test/lab/lab-board.ts";
-import { ownBuild } from "../test/lab/lab-builds.ts";
-import { checkLabName, kubeconfigPath } from "../test/lab/lab-names.ts";
-import { boardNamed, siteNamed } from "../test/lab/lab-record.ts";
-import { labStatus } from "../test/lab/lab-status.ts";
-import { systemNames } from "../test/lab/lab-systems.ts";
-import { removeLab } from "../test/lab/remove-lab.ts";
 
 const number = (text: string): number => {
   const value = Number(text);

@@ -1,6 +1,6 @@
 /** Makes the manual's page from the table of all that expires or grows. */
-import { assert } from "../src/lib/assert.ts";
-import { lifetimeGroups } from "../src/lib/lifetimes.ts";
+import { assert } from "#lib/assert.ts";
+import { lifetimeGroups } from "#lib/lifetimes.ts";
 
 type Row = { readonly what: string; readonly how: string } & Readonly<Record<string, string | number>>;
 

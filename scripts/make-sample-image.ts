@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { messageOf } from "../src/lib/errors.ts";
-import { runCommand } from "../src/platform/host/run-command.ts";
+import { messageOf } from "#lib/errors.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { sampleImageName, writeSampleImage } from "./sample-image.ts";
 import { readArguments } from "./script-arguments.ts";
 

@@ -4,7 +4,7 @@
  *   --out DIR   where to put it, instead of dist/manual
  */
 import { join, resolve } from "node:path";
-import { messageOf } from "../src/lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import { buildSite } from "./manual/build-site.ts";
 import { readArguments } from "./script-arguments.ts";
 

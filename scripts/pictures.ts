@@ -8,11 +8,11 @@
  */
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { Browser, signIn } from "../test/dashboard/browser.ts";
-import { everyPage, fillPages, type ListedPage, openPage } from "../test/dashboard/every-page.ts";
-import { FixtureFleet, mayDoAll } from "../test/dashboard/fixture-fleet.ts";
-import { shopPath } from "../test/dashboard/pages/backup-pages.ts";
-import { type RunningDemo, Visitor } from "../test/dashboard/running-demo.ts";
+import { Browser, signIn } from "#test/dashboard/browser.ts";
+import { everyPage, fillPages, type ListedPage, openPage } from "#test/dashboard/every-page.ts";
+import { FixtureFleet, mayDoAll } from "#test/dashboard/fixture-fleet.ts";
+import { shopPath } from "#test/dashboard/pages/backup-pages.ts";
+import { type RunningDemo, Visitor } from "#test/dashboard/running-demo.ts";
 import { readArguments } from "./script-arguments.ts";
 
 const { values } = readArguments(import.meta.filename, 0, {

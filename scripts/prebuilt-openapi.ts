@@ -1,6 +1,6 @@
 /** Builds the OpenAPI documents of the built-in kinds into the program, each as a part that is loaded on request. */
 import { posix } from "node:path";
-import type { KeptDocument } from "../src/apiserver/http/kept-document.ts";
+import type { KeptDocument } from "#apiserver/http/kept-document.ts";
 
 export const prebuiltOpenApiFile = "src/daemon/voter/prebuilt-openapi.ts";
 
@@ -27,7 +27,7 @@ export async function generateOpenApiSources(): Promise<ReadonlyMap<string, stri
 
 /** Imports late, because most programs that are bundled have no API. */
 async function buildDocuments(): Promise<ReadonlyMap<string, KeptDocument>> {
-  const { OpenApiDocuments } = await import("../src/apiserver/openapi/openapi-documents.ts");
-  const { builtInKinds } = await import("../src/daemon/lists/kinds.ts");
+  const { OpenApiDocuments } = await import("#apiserver/openapi/openapi-documents.ts");
+  const { builtInKinds } = await import("#daemon/lists/kinds.ts");
   return new OpenApiDocuments(builtInKinds.resources, [], new Map()).buildAll();
 }

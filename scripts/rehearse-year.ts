@@ -6,13 +6,13 @@
  */
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
-import { silentLogger } from "../src/lib/logger.ts";
-import { prepareProcess } from "../test/simulation/rehearsal/fleet/prepare-process.ts";
-import { printingLog } from "../test/simulation/rehearsal/fleet/printing-log.ts";
-import { substitutionsOf } from "../test/simulation/rehearsal/known-faults.ts";
-import { smallCaches } from "../test/simulation/rehearsal/year/census.ts";
-import { inventYear, weeksOfYear } from "../test/simulation/rehearsal/year/invent-year.ts";
-import { yearFaults } from "../test/simulation/rehearsal/year/year-faults.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { prepareProcess } from "#test/simulation/rehearsal/fleet/prepare-process.ts";
+import { printingLog } from "#test/simulation/rehearsal/fleet/printing-log.ts";
+import { substitutionsOf } from "#test/simulation/rehearsal/known-faults.ts";
+import { smallCaches } from "#test/simulation/rehearsal/year/census.ts";
+import { inventYear, weeksOfYear } from "#test/simulation/rehearsal/year/invent-year.ts";
+import { yearFaults } from "#test/simulation/rehearsal/year/year-faults.ts";
 import { readArguments } from "./script-arguments.ts";
 
 const { values } = readArguments(import.meta.filename, 0, {
@@ -25,8 +25,8 @@ const { values } = readArguments(import.meta.filename, 0, {
 enableCompileCache(join(import.meta.dirname, "../node_modules/.cache/node"));
 const faults = values.fault === undefined ? [] : substitutionsOf(values.fault, yearFaults);
 const directory = prepareProcess([smallCaches, ...faults]);
-const { Year, YearFailure } = await import("../test/simulation/rehearsal/year/play-year.ts");
-const { YearFleet } = await import("../test/simulation/rehearsal/year/year-fleet.ts");
+const { Year, YearFailure } = await import("#test/simulation/rehearsal/year/play-year.ts");
+const { YearFleet } = await import("#test/simulation/rehearsal/year/year-fleet.ts");
 
 /** Returns the story of a year that fails. */
 async function play(seed: number): Promise<string | undefined> {

@@ -8,14 +8,14 @@
  */
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
-import { silentLogger } from "../src/lib/logger.ts";
-import { prepareProcess } from "../test/simulation/rehearsal/fleet/prepare-process.ts";
-import { printingLog } from "../test/simulation/rehearsal/fleet/printing-log.ts";
-import { inventStory } from "../test/simulation/rehearsal/invent-story.ts";
-import { substitutionsOf } from "../test/simulation/rehearsal/known-faults.ts";
-import { shrink } from "../test/simulation/rehearsal/shrink.ts";
-import type { Step } from "../test/simulation/rehearsal/steps.ts";
-import { Sightings } from "../test/simulation/sometimes.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { prepareProcess } from "#test/simulation/rehearsal/fleet/prepare-process.ts";
+import { printingLog } from "#test/simulation/rehearsal/fleet/printing-log.ts";
+import { inventStory } from "#test/simulation/rehearsal/invent-story.ts";
+import { substitutionsOf } from "#test/simulation/rehearsal/known-faults.ts";
+import { shrink } from "#test/simulation/rehearsal/shrink.ts";
+import type { Step } from "#test/simulation/rehearsal/steps.ts";
+import { Sightings } from "#test/simulation/sometimes.ts";
 import { readArguments } from "./script-arguments.ts";
 
 const { values } = readArguments(import.meta.filename, 0, {
@@ -30,8 +30,8 @@ const { values } = readArguments(import.meta.filename, 0, {
 });
 enableCompileCache(join(import.meta.dirname, "../node_modules/.cache/node"));
 const directory = prepareProcess(values.fault === undefined ? [] : substitutionsOf(String(values.fault)));
-const { outcomeText, rehearse } = await import("../test/simulation/rehearsal/rehearse.ts");
-const { SimulatedStage } = await import("../test/simulation/rehearsal/fleet/simulated-stage.ts");
+const { outcomeText, rehearse } = await import("#test/simulation/rehearsal/rehearse.ts");
+const { SimulatedStage } = await import("#test/simulation/rehearsal/fleet/simulated-stage.ts");
 
 const logWith = values.log ? printingLog : () => silentLogger;
 

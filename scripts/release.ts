@@ -3,10 +3,10 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { Command, Option } from "commander";
+import { readSecretKey } from "#capabilities/upgrades/linux/key-files.ts";
+import { writeReleaseLists } from "#capabilities/upgrades/linux/list-release.ts";
+import { messageOf } from "#lib/errors.ts";
 import packageJson from "../package.json" with { type: "json" };
-import { readSecretKey } from "../src/capabilities/upgrades/linux/key-files.ts";
-import { writeReleaseLists } from "../src/capabilities/upgrades/linux/list-release.ts";
-import { messageOf } from "../src/lib/errors.ts";
 import { bundledVersion } from "./bundle.ts";
 import { requireAptKey, writeAptRepository } from "./releasing/apt-repository.ts";
 import { type Architecture, architectures } from "./releasing/architectures.ts";

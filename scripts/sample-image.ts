@@ -1,6 +1,6 @@
 /** The sample image: busybox answering HTTP on 8080 with who it is and who asks. Equal inputs give an equal image id. */
 import { existsSync, readFileSync } from "node:fs";
-import { UsageError } from "../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { busyboxFiles, busyboxPath, type ImageDefinition, ownArchitecture, writeImage } from "./write-image.ts";
 
 export const sampleImageName = "bramble/hello:1";

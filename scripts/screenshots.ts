@@ -8,10 +8,10 @@
  */
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { Browser, signIn } from "../test/dashboard/browser.ts";
-import { everyPage, fillPages, type ListedPage, openPage, windowSizes } from "../test/dashboard/every-page.ts";
-import { FixtureFleet, mayDoAll } from "../test/dashboard/fixture-fleet.ts";
-import { sampleFleet } from "../test/dashboard/sample-fleet.ts";
+import { Browser, signIn } from "#test/dashboard/browser.ts";
+import { everyPage, fillPages, type ListedPage, openPage, windowSizes } from "#test/dashboard/every-page.ts";
+import { FixtureFleet, mayDoAll } from "#test/dashboard/fixture-fleet.ts";
+import { sampleFleet } from "#test/dashboard/sample-fleet.ts";
 import { readArguments } from "./script-arguments.ts";
 
 /** Longer pages are cut off at this height, in pixels. */

@@ -7,15 +7,15 @@
  */
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
-import { silentLogger } from "../src/lib/logger.ts";
-import { prepareProcess } from "../test/simulation/rehearsal/fleet/prepare-process.ts";
-import { printingLog } from "../test/simulation/rehearsal/fleet/printing-log.ts";
-import { substitutionsOf } from "../test/simulation/rehearsal/known-faults.ts";
-import { inventStory } from "../test/simulation/rollouts/invent-story.ts";
-import { knownFaults } from "../test/simulation/rollouts/known-faults.ts";
-import type { Outcome } from "../test/simulation/rollouts/play-story.ts";
-import type { Story } from "../test/simulation/rollouts/story.ts";
-import { Sightings } from "../test/simulation/sometimes.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { prepareProcess } from "#test/simulation/rehearsal/fleet/prepare-process.ts";
+import { printingLog } from "#test/simulation/rehearsal/fleet/printing-log.ts";
+import { substitutionsOf } from "#test/simulation/rehearsal/known-faults.ts";
+import { inventStory } from "#test/simulation/rollouts/invent-story.ts";
+import { knownFaults } from "#test/simulation/rollouts/known-faults.ts";
+import type { Outcome } from "#test/simulation/rollouts/play-story.ts";
+import type { Story } from "#test/simulation/rollouts/story.ts";
+import { Sightings } from "#test/simulation/sometimes.ts";
 import { readArguments } from "./script-arguments.ts";
 
 const { values } = readArguments(import.meta.filename, 0, {
@@ -29,8 +29,8 @@ const { values } = readArguments(import.meta.filename, 0, {
 });
 enableCompileCache(join(import.meta.dirname, "../node_modules/.cache/node"));
 const directory = prepareProcess(values.fault === undefined ? [] : substitutionsOf(String(values.fault), knownFaults));
-const { playStory } = await import("../test/simulation/rollouts/play-story.ts");
-const { RolloutFleet } = await import("../test/simulation/rollouts/fleet/rollout-fleet.ts");
+const { playStory } = await import("#test/simulation/rollouts/play-story.ts");
+const { RolloutFleet } = await import("#test/simulation/rollouts/fleet/rollout-fleet.ts");
 
 const logWith = values.log ? printingLog : () => silentLogger;
 

@@ -4,8 +4,8 @@
  * Prints how far it is every `--progress-seconds`, and for each seed that fails what was violated and how to see it
  * again. `--stop` ends with the first failure. Exits with 1 if there was any.
  */
-import { simulate } from "../test/simulation/simulate.ts";
-import { Sightings } from "../test/simulation/sometimes.ts";
+import { simulate } from "#test/simulation/simulate.ts";
+import { Sightings } from "#test/simulation/sometimes.ts";
 import { readArguments } from "./script-arguments.ts";
 
 const { values } = readArguments(import.meta.filename, 0, {

@@ -1,6 +1,6 @@
 /** Generates the chapter of topics in `docs/mqtt.md`, and a JSON Schema for each topic, from the telemetry catalogue. */
 import { z } from "zod";
-import { type CataloguedTopic, telemetryCatalogue } from "../src/protocol/telemetry/catalogue.ts";
+import { type CataloguedTopic, telemetryCatalogue } from "#protocol/telemetry/catalogue.ts";
 
 const beginning = "<!-- topics: made by scripts/telemetry-docs.ts, do not edit -->";
 const end = "<!-- end of topics -->";

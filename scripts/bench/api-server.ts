@@ -1,9 +1,9 @@
 /** The API of one voter beside Kubernetes' own API server with etcd: the same requests to both, in turns. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { writeKubeconfig } from "../../src/platform/host/clients/kubeconfig.ts";
-import { brambleProcess } from "../../test/lab/bramble-process.ts";
-import type { Lab } from "../../test/lab/lab.ts";
+import { writeKubeconfig } from "#platform/host/clients/kubeconfig.ts";
+import { brambleProcess } from "#test/lab/bramble-process.ts";
+import type { Lab } from "#test/lab/lab.ts";
 import { apiRows } from "./api-rows.ts";
 import { printApiRows } from "./api-table.ts";
 import { type ApiTurn, measureRow, profiled, type Timing } from "./api-turns.ts";

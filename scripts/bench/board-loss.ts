@@ -3,12 +3,12 @@
  * lose the same one at the same moment. Meanwhile a pod on another board asks a Service with pods on all boards.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import { brambleProcess } from "../../test/lab/bramble-process.ts";
-import { podsOn } from "../../test/lab/fleet-view.ts";
-import type { Lab } from "../../test/lab/lab.ts";
-import { waitUntilReady } from "../../test/lab/lab-fleet.ts";
-import { outageMs, requestsFromPod } from "../../test/lab/requests-from-pod.ts";
-import { waitUntil } from "../../test/lab/wait-until.ts";
+import { brambleProcess } from "#test/lab/bramble-process.ts";
+import { podsOn } from "#test/lab/fleet-view.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { waitUntilReady } from "#test/lab/lab-fleet.ts";
+import { outageMs, requestsFromPod } from "#test/lab/requests-from-pod.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { sampleImageName } from "../sample-image.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { DeployedPods } from "./deployed-pods.ts";

@@ -1,8 +1,8 @@
 /** The memory of a lab's whole board: every program on it, except those in containers. */
 import { readlinkSync } from "node:fs";
 import { basename } from "node:path";
-import { boardNamespace } from "../../test/lab/lab-names.ts";
-import { processesIn } from "../../test/lab/namespace-processes.ts";
+import { boardNamespace } from "#test/lab/lab-names.ts";
+import { processesIn } from "#test/lab/namespace-processes.ts";
 import { statusMb } from "./process-figures.ts";
 
 export interface ProgramMemory {

@@ -1,6 +1,6 @@
 /** The process of `joinSimulatedBoards`. It takes their code from the build of their voter, as in a fleet of one release. */
 import { join } from "node:path";
-import type * as JoinTokens from "../../src/lib/join-token.ts";
+import type * as JoinTokens from "#lib/join-token.ts";
 import type * as Boards from "./simulated-boards.ts";
 
 export interface BoardsOrder extends Omit<Boards.SimulatedBoards, "token"> {

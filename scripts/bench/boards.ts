@@ -3,11 +3,11 @@
  * voter, and how fast its dashboard answers meanwhile.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import { Browser, signIn } from "../../test/dashboard/browser.ts";
-import { type Latencies, wander } from "../../test/dashboard/interactions.ts";
-import { brambleProcess } from "../../test/lab/bramble-process.ts";
-import type { Lab } from "../../test/lab/lab.ts";
-import { brambleProgram } from "../../test/lab/lab-board.ts";
+import { Browser, signIn } from "#test/dashboard/browser.ts";
+import { type Latencies, wander } from "#test/dashboard/interactions.ts";
+import { brambleProcess } from "#test/lab/bramble-process.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { brambleProgram } from "#test/lab/lab-board.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { type Rollout, rollOut } from "./daemon-set-rollout.ts";
 import { joinSimulatedBoards } from "./join-simulated-boards.ts";

@@ -1,5 +1,5 @@
 /** How many pods a second a scheduler binds, when all of them wait for it. */
-import { inParallel } from "../../src/lib/in-parallel.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import { profiled } from "./api-turns.ts";
 import type { ComparedApi } from "./compared-api.ts";
 import { podText } from "./pod-shape.ts";

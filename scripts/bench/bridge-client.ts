@@ -1,9 +1,9 @@
 /** The bridges' own client beside mqtt.js: the processor time for a message to a broker. */
 import { connect } from "node:net";
 import { MqttClient } from "mqtt";
-import { DestinationConnection } from "../../src/capabilities/bridges/linux/destination/destination-connection.ts";
-import type { Endpoint } from "../../src/lib/endpoint.ts";
-import { systemClock } from "../../src/platform/host/system-clock.ts";
+import { DestinationConnection } from "#capabilities/bridges/linux/destination/destination-connection.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
 import { median } from "./statistics.ts";
 
 const messagesInARound = 20_000;

@@ -1,5 +1,5 @@
 /** The workloads of a small fleet that is never at rest. */
-import { sampleService, sampleWorkload } from "../../test/lab/sample-manifests.ts";
+import { sampleService, sampleWorkload } from "#test/lab/sample-manifests.ts";
 import { sampleImageName } from "../sample-image.ts";
 
 const repeating = (script: string, seconds: number) => [

@@ -2,9 +2,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { connectAsync } from "mqtt";
 import { z } from "zod";
-import { messageOf } from "../../src/lib/errors.ts";
-import type { Lab } from "../../test/lab/lab.ts";
-import { boardNamed } from "../../test/lab/lab-record.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { boardNamed } from "#test/lab/lab-record.ts";
 import { HttpsClient, type HttpsTarget } from "./https-client.ts";
 import { podsPath } from "./pod-shape.ts";
 

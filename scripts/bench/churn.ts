@@ -1,13 +1,13 @@
 /** Whether the memory of a voter with Docker and of a board with Podman levels off in a fleet that is never at rest. */
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { brambleProcess } from "../../test/lab/bramble-process.ts";
-import { FleetApi } from "../../test/lab/fleet-api.ts";
-import type { Lab } from "../../test/lab/lab.ts";
-import { administratorOf } from "../../test/lab/lab-kubeconfig.ts";
-import { boardPaths } from "../../test/lab/lab-names.ts";
-import { boardNamed } from "../../test/lab/lab-record.ts";
-import { openSlowDestination } from "../../test/lab/slow-destination.ts";
+import { brambleProcess } from "#test/lab/bramble-process.ts";
+import { FleetApi } from "#test/lab/fleet-api.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { administratorOf } from "#test/lab/lab-kubeconfig.ts";
+import { boardPaths } from "#test/lab/lab-names.ts";
+import { boardNamed } from "#test/lab/lab-record.ts";
+import { openSlowDestination } from "#test/lab/slow-destination.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { backupObjects, boardWorkloads, sensorWorkloads } from "./churn-manifests.ts";
 import { ChurnUsers } from "./churn-users.ts";

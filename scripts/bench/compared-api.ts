@@ -1,5 +1,5 @@
 /** One of the two API servers that `api-server` compares: a voter of ours, or Kubernetes' own. */
-import { inParallel } from "../../src/lib/in-parallel.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import { removeBareNodes } from "./bare-nodes.ts";
 import { HttpsClient, type HttpsTarget } from "./https-client.ts";
 

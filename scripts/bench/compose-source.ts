@@ -1,7 +1,7 @@
 /** Another client's latency at the leader while a source converts and applies the largest Compose project. */
 import { setTimeout as pause } from "node:timers/promises";
-import { addLabSource } from "../../test/lab/lab-source.ts";
-import type { FileChanges } from "../../test/support/git-server.ts";
+import { addLabSource } from "#test/lab/lab-source.ts";
+import type { FileChanges } from "#test/support/git-server.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { HttpsClient } from "./https-client.ts";
 import { openKubernetes } from "./kubernetes-server.ts";

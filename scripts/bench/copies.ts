@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { byteText } from "../../src/lib/byte-text.ts";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
-import { CopierProcess } from "../../test/support/capabilities/volumes/linux/copier/copier-process.ts";
-import { ProcessGroup } from "../../test/support/capabilities/volumes/linux/copier/process-group.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { CopierProcess } from "#test/support/capabilities/volumes/linux/copier/copier-process.ts";
+import { ProcessGroup } from "#test/support/capabilities/volumes/linux/copier/process-group.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { leaves } from "./leftovers.ts";
 import { makeLoopDisk } from "./loop-disk.ts";

@@ -1,11 +1,11 @@
 /** A DaemonSet on all boards of a lab with one voter, and what a rollout costs that voter. */
 import { setTimeout as pause } from "node:timers/promises";
-import { brambleProcess } from "../../test/lab/bramble-process.ts";
-import { FleetApi } from "../../test/lab/fleet-api.ts";
-import { waitForRollout } from "../../test/lab/fleet-daemon-set.ts";
-import type { Lab } from "../../test/lab/lab.ts";
-import { boardNamed } from "../../test/lab/lab-record.ts";
-import { revisionOf } from "../../test/lab/voter-metrics.ts";
+import { brambleProcess } from "#test/lab/bramble-process.ts";
+import { FleetApi } from "#test/lab/fleet-api.ts";
+import { waitForRollout } from "#test/lab/fleet-daemon-set.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { boardNamed } from "#test/lab/lab-record.ts";
+import { revisionOf } from "#test/lab/voter-metrics.ts";
 import { sampleImageName } from "../sample-image.ts";
 import { cpuSeconds } from "./process-figures.ts";
 

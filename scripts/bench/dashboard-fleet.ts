@@ -1,7 +1,7 @@
 /** A process of its own for `dashboard`: API server, telemetry broker, and 300 boards that measure every 10 s, in a rollout. */
-import { FixtureFleet, mayDoAll } from "../../test/dashboard/fixture-fleet.ts";
-import { sampleFleet } from "../../test/dashboard/sample-fleet.ts";
-import { sampleShops } from "../../test/dashboard/sample-shops.ts";
+import { FixtureFleet, mayDoAll } from "#test/dashboard/fixture-fleet.ts";
+import { sampleFleet } from "#test/dashboard/sample-fleet.ts";
+import { sampleShops } from "#test/dashboard/sample-shops.ts";
 
 /** The first message to the bench; each later one is what this process holds in memory. */
 export interface FleetReady {

@@ -1,8 +1,8 @@
 /** A Deployment of the sample image on a lab, and how many of its pods serve. */
 import { z } from "zod";
-import { FleetApi } from "../../test/lab/fleet-api.ts";
-import type { Lab } from "../../test/lab/lab.ts";
-import { pauseAfterCheck } from "../../test/lab/wait-until.ts";
+import { FleetApi } from "#test/lab/fleet-api.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { pauseAfterCheck } from "#test/lab/wait-until.ts";
 import { sampleImageName } from "../sample-image.ts";
 
 const podListSchema = z.object({

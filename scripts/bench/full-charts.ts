@@ -1,11 +1,7 @@
 /** As many series as a fleet may have. A series takes all its memory with its first sample. */
-import { chartRanges } from "../../src/capabilities/history/contract/charts.ts";
-import {
-  applicationSeriesKey,
-  boardKey,
-  SeriesTable,
-} from "../../src/capabilities/history/leader/charts/series-table.ts";
-import { seededRandom } from "../../src/lib/random.ts";
+import { chartRanges } from "#capabilities/history/contract/charts.ts";
+import { applicationSeriesKey, boardKey, SeriesTable } from "#capabilities/history/leader/charts/series-table.ts";
+import { seededRandom } from "#lib/random.ts";
 
 export class FullCharts {
   readonly table: SeriesTable;

@@ -1,13 +1,13 @@
 /** How long the policy `gradual` takes on a large fleet, apart from its waits, beside one board at a time. */
-import { policyAnnotation } from "../../src/capabilities/rollouts/contract/annotations.ts";
-import { gradualPolicyName } from "../../src/capabilities/rollouts/contract/gradual-policy.ts";
-import { defaultWaitSeconds } from "../../src/capabilities/rollouts/contract/rollout-policy.ts";
-import { rolloutStateName } from "../../src/capabilities/rollouts/contract/rollout-state-name.ts";
-import { FleetApi } from "../../test/lab/fleet-api.ts";
-import { applyDaemonSet, waitForRollout } from "../../test/lab/fleet-daemon-set.ts";
-import type { Lab } from "../../test/lab/lab.ts";
-import { boardNamed } from "../../test/lab/lab-record.ts";
-import { eventually } from "../../test/lab/wait-until.ts";
+import { policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
+import { defaultWaitSeconds } from "#capabilities/rollouts/contract/rollout-policy.ts";
+import { rolloutStateName } from "#capabilities/rollouts/contract/rollout-state-name.ts";
+import { FleetApi } from "#test/lab/fleet-api.ts";
+import { applyDaemonSet, waitForRollout } from "#test/lab/fleet-daemon-set.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { boardNamed } from "#test/lab/lab-record.ts";
+import { eventually } from "#test/lab/wait-until.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { secondsOf } from "./image-lab.ts";
 import { onNewLab } from "./on-lab.ts";

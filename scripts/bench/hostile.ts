@@ -5,7 +5,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { z } from "zod";
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { hostileInputs } from "./hostile-inputs.ts";
 import { HttpsClient, type HttpsTarget } from "./https-client.ts";

@@ -1,8 +1,8 @@
 /** What the processes of a lab's board have used, and what went through its cable. */
 import { readFileSync } from "node:fs";
-import { bytesToStorage } from "../../test/lab/bramble-process.ts";
-import { boardNamespace } from "../../test/lab/lab-names.ts";
-import { initOf, type NamespaceProcess, processesIn } from "../../test/lab/namespace-processes.ts";
+import { bytesToStorage } from "#test/lab/bramble-process.ts";
+import { boardNamespace } from "#test/lab/lab-names.ts";
+import { initOf, type NamespaceProcess, processesIn } from "#test/lab/namespace-processes.ts";
 import { boardMemory } from "./board-memory.ts";
 import { cpuSeconds, residentMb } from "./process-figures.ts";
 

@@ -8,9 +8,9 @@
  */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { type Lab, upLab } from "../../test/lab/lab.ts";
-import { removeLab } from "../../test/lab/remove-lab.ts";
-import { waitUntil } from "../../test/lab/wait-until.ts";
+import { type Lab, upLab } from "#test/lab/lab.ts";
+import { removeLab } from "#test/lab/remove-lab.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { DeployedPods } from "./deployed-pods.ts";
 import { type BoardFigures, readBoard, since } from "./idle-figures.ts";

@@ -1,20 +1,20 @@
 /** A lab with Debian's docker-registry at the far end of its uplink, for the benchmarks of images. */
 
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
-import { type Lab, upLab } from "../../test/lab/lab.ts";
-import { enterBoard } from "../../test/lab/lab-board.ts";
-import { boardNamed } from "../../test/lab/lab-record.ts";
-import { trustRegistry } from "../../test/lab/lab-registry.ts";
-import { type LabUplink, layUplink } from "../../test/lab/lab-uplink.ts";
-import { removeLab } from "../../test/lab/remove-lab.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { type Lab, upLab } from "#test/lab/lab.ts";
+import { enterBoard } from "#test/lab/lab-board.ts";
+import { boardNamed } from "#test/lab/lab-record.ts";
+import { trustRegistry } from "#test/lab/lab-registry.ts";
+import { type LabUplink, layUplink } from "#test/lab/lab-uplink.ts";
+import { removeLab } from "#test/lab/remove-lab.ts";
 import {
   file,
   type MadeImage,
   makeImage,
   noise,
   shellLayer,
-} from "../../test/support/capabilities/images/board/made-image.ts";
-import { type DockerRegistry, registryPassword, startDockerRegistry } from "../../test/support/docker-registry.ts";
+} from "#test/support/capabilities/images/board/made-image.ts";
+import { type DockerRegistry, registryPassword, startDockerRegistry } from "#test/support/docker-registry.ts";
 import { leaves } from "./leftovers.ts";
 import { benchLab } from "./on-lab.ts";
 

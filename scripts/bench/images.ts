@@ -1,8 +1,8 @@
 /** Images over a thin uplink and a fast one, beside the engines' own pulls; their memory; and differences. */
 import { setTimeout as pause } from "node:timers/promises";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
-import { brambleProcess, bytesToStorage } from "../../test/lab/bramble-process.ts";
-import type { LabUplink } from "../../test/lab/lab-uplink.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { brambleProcess, bytesToStorage } from "#test/lab/bramble-process.ts";
+import type { LabUplink } from "#test/lab/lab-uplink.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { memoryOfDifferences, siteDifferences, upgradeDifferences } from "./differences/differences.ts";
 import { type ImageLab, imageOf, secondsOf, stores, upImageLab } from "./image-lab.ts";

@@ -4,12 +4,12 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
-import type { Lab } from "../../test/lab/lab.ts";
-import { boardNamespace, labDirectory, namespacePath } from "../../test/lab/lab-names.ts";
-import { processesIn } from "../../test/lab/namespace-processes.ts";
-import { waitUntil } from "../../test/lab/wait-until.ts";
-import { serviceUnit } from "../../test/support/service-settings.ts";
+import { runCommandWithPrefix } from "#platform/host/run-command.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { boardNamespace, labDirectory, namespacePath } from "#test/lab/lab-names.ts";
+import { processesIn } from "#test/lab/namespace-processes.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
+import { serviceUnit } from "#test/support/service-settings.ts";
 import { startIn } from "./measured-path.ts";
 import type { TrafficPod } from "./pods-for-traffic.ts";
 import { cpuSeconds } from "./process-figures.ts";

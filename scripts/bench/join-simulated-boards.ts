@@ -4,12 +4,12 @@ import { once } from "node:events";
 import { realpathSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { join } from "node:path";
-import type { Lab } from "../../test/lab/lab.ts";
-import { prepareSource } from "../../test/lab/lab-builds.ts";
-import { readinessOf } from "../../test/lab/lab-fleet.ts";
-import { boardPaths } from "../../test/lab/lab-names.ts";
-import { boardNamed } from "../../test/lab/lab-record.ts";
-import { waitUntil } from "../../test/lab/wait-until.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { prepareSource } from "#test/lab/lab-builds.ts";
+import { readinessOf } from "#test/lab/lab-fleet.ts";
+import { boardPaths } from "#test/lab/lab-names.ts";
+import { boardNamed } from "#test/lab/lab-record.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { sampleImageName } from "../sample-image.ts";
 import type { BoardsOrder } from "./boards-process.ts";
 

@@ -1,7 +1,7 @@
 /** How long kubectl takes to apply 30 pods, and to ask for their deletion. */
 import { join } from "node:path";
-import { runCommand } from "../../src/platform/host/run-command.ts";
-import { kubectlProgram } from "../../test/lab/kubectl.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { kubectlProgram } from "#test/lab/kubectl.ts";
 import { type ComparedApi, deletePods } from "./compared-api.ts";
 import { podText } from "./pod-shape.ts";
 

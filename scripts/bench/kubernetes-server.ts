@@ -1,7 +1,7 @@
 /** A Kubernetes API server that runs already, to measure beside, and the scheduler that lies in its folder. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { readKubeconfig } from "../../src/platform/host/clients/read-kubeconfig.ts";
+import { readKubeconfig } from "#platform/host/clients/read-kubeconfig.ts";
 import type { HttpsTarget } from "./https-client.ts";
 
 export interface KubernetesServer {

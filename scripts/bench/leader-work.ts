@@ -1,12 +1,12 @@
 /** The scheduler and the controllers of a voter that is measured. Its boards exist as Nodes only. */
 
-import type { ApiServer } from "../../src/apiserver/api-server.ts";
-import { ApiClient } from "../../src/client/api-client.ts";
-import type { Environment } from "../../src/client/controller.ts";
-import { SharedInformers } from "../../src/client/shared-informers.ts";
-import { runControllers } from "../../src/controllers/start-controllers.ts";
-import { epochMs } from "../../src/lib/dates.ts";
-import { offlineLeader } from "../../test/support/offline-leader.ts";
+import type { ApiServer } from "#apiserver/api-server.ts";
+import { ApiClient } from "#client/api-client.ts";
+import type { Environment } from "#client/controller.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { epochMs } from "#lib/dates.ts";
+import { offlineLeader } from "#test/support/offline-leader.ts";
 
 const identity = { user: "system:bramble-controller", groups: ["system:masters"] };
 

@@ -1,6 +1,6 @@
 /** What a bench that is ended by a signal takes down before it goes: processes, mounts, directories, a lab. */
 import { constants } from "node:os";
-import { messageOf } from "../../src/lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 
 type Undo = () => unknown;
 

@@ -1,7 +1,7 @@
 /** An ext4 file system on a loop device of its own, whose counters say what reached the device, journal and all. */
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { type RunCommand, runCommand } from "../../src/platform/host/run-command.ts";
+import { type RunCommand, runCommand } from "#platform/host/run-command.ts";
 import { leaves } from "./leftovers.ts";
 
 const bytesPerSector = 512;

@@ -1,7 +1,7 @@
 /** Measures with 500 NetworkPolicies that select every pod, and without any. */
-import { FleetApi } from "../../test/lab/fleet-api.ts";
-import type { Lab } from "../../test/lab/lab.ts";
-import { waitUntil } from "../../test/lab/wait-until.ts";
+import { FleetApi } from "#test/lab/fleet-api.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import type { PathFigures } from "./measured-path.ts";
 
 const count = 500;

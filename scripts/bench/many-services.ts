@@ -1,7 +1,7 @@
 /** Services as a board sees them, with three endpoints each, the first of which is `answering`. */
-import type { BoardService } from "../../src/api/services/board-service.ts";
-import { addressAt, parsePrefix } from "../../src/lib/ipv4.ts";
-import { anEndpoint, aService } from "../../test/support/capabilities/names/board/services.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { addressAt, parsePrefix } from "#lib/ipv4.ts";
+import { anEndpoint, aService } from "#test/support/capabilities/names/board/services.ts";
 
 const ports = [{ name: "", protocol: "TCP", port: 8080 }] as const;
 

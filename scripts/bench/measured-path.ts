@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
-import { runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
+import { runCommandWithPrefix } from "#platform/host/run-command.ts";
 import { leaves } from "./leftovers.ts";
 import { cpuSeconds } from "./process-figures.ts";
 import { quantile } from "./statistics.ts";

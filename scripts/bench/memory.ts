@@ -1,8 +1,8 @@
 /** The memory of whole boards, with each engine: a fleet's only voter, and a plain board without pods and with ten. */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { idleSeconds } from "../../src/platform/podman/podman-files.ts";
-import type { Lab } from "../../test/lab/lab.ts";
+import { idleSeconds } from "#platform/podman/podman-files.ts";
+import type { Lab } from "#test/lab/lab.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { type BoardMemory, boardMemory } from "./board-memory.ts";
 import { DeployedPods } from "./deployed-pods.ts";

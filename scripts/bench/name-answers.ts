@@ -3,12 +3,12 @@
 import { createSocket, type Socket } from "node:dgram";
 import { join } from "node:path";
 import { encode, RECURSION_DESIRED } from "dns-packet";
-import { askNameServer } from "../../src/capabilities/names/linux/ask-name-server.ts";
-import { removeNameServers, startNameResolution } from "../../src/capabilities/names/linux/start-names.ts";
-import type { NameServerAddress } from "../../src/capabilities/names/linux/zone-primary.ts";
-import { systemClock } from "../../src/platform/host/system-clock.ts";
-import { waitUntil } from "../../test/lab/wait-until.ts";
-import { partContext } from "../../test/support/lib/part-context.ts";
+import { askNameServer } from "#capabilities/names/linux/ask-name-server.ts";
+import { removeNameServers, startNameResolution } from "#capabilities/names/linux/start-names.ts";
+import type { NameServerAddress } from "#capabilities/names/linux/zone-primary.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { closedLoop, type LoadFigures } from "./closed-loop.ts";
 import { leaves } from "./leftovers.ts";

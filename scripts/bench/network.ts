@@ -2,9 +2,9 @@
  * Traffic of pods on two boards: beside a bare WireGuard tunnel and Swarm's encrypted overlay network between the same
  * boards, through an Ingress beside the same proxy configured by hand, and with 500 NetworkPolicies beside none.
  */
-import { type Lab, upLab } from "../../test/lab/lab.ts";
-import { podNetworks } from "../../test/lab/probe-pods.ts";
-import { removeLab } from "../../test/lab/remove-lab.ts";
+import { type Lab, upLab } from "#test/lab/lab.ts";
+import { podNetworks } from "#test/lab/probe-pods.ts";
+import { removeLab } from "#test/lab/remove-lab.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { type IngressRound, ingressRates } from "./ingress-rates.ts";
 import { leaves } from "./leftovers.ts";

@@ -1,7 +1,7 @@
-import { inParallel } from "../../src/lib/in-parallel.ts";
-import { podsOn } from "../../test/lab/fleet-view.ts";
-import { type Lab, type LabRequest, upLab } from "../../test/lab/lab.ts";
-import { removeLab } from "../../test/lab/remove-lab.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { podsOn } from "#test/lab/fleet-view.ts";
+import { type Lab, type LabRequest, upLab } from "#test/lab/lab.ts";
+import { removeLab } from "#test/lab/remove-lab.ts";
 import { leaves } from "./leftovers.ts";
 import { keepBoardProfiles, profileFolders } from "./profile/profiles.ts";
 

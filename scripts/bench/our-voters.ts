@@ -2,12 +2,12 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { ApiRequest } from "../../src/api/exchange.ts";
-import { HttpsTransport } from "../../src/platform/host/clients/https-transport.ts";
-import { createKeyAndCsr } from "../../src/platform/pki/board-key.ts";
-import { createFleetAuthority, openFleetAuthority } from "../../src/platform/pki/fleet-authority.ts";
-import type { VoterId } from "../../src/replication/ports.ts";
-import { freePorts } from "../../test/support/free-ports.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
+import { createKeyAndCsr } from "#platform/pki/board-key.ts";
+import { createFleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import type { VoterId } from "#replication/ports.ts";
+import { freePorts } from "#test/support/free-ports.ts";
 import { bundle } from "../bundle.ts";
 import type { Cluster } from "./cluster.ts";
 import type { HttpsTarget } from "./https-client.ts";

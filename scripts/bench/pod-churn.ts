@@ -3,10 +3,10 @@
  * The live objects are counted, after a garbage collection.
  */
 
-import { SimulatedRuntime } from "../../src/capabilities/demo/board/simulated-runtime.ts";
-import { systemClock } from "../../src/platform/host/system-clock.ts";
-import { nodeObject, podObject, TestBoard } from "../../test/support/agent/test-board.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { liveMb } from "./live-memory.ts";
 

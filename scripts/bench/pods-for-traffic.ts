@@ -1,6 +1,6 @@
 /** Three pods of the sample image: two on the first board, and one on the second. */
 import { z } from "zod";
-import type { Lab } from "../../test/lab/lab.ts";
+import type { Lab } from "#test/lab/lab.ts";
 import { sampleImageName } from "../sample-image.ts";
 
 export interface TrafficPod {

@@ -3,8 +3,8 @@
  * once with a network, so that tasks have addresses which all boards reach, as pods do, and once without any.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import type { Lab } from "../../test/lab/lab.ts";
-import { waitUntil } from "../../test/lab/wait-until.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { sampleImageName } from "../sample-image.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { DeployedPods } from "./deployed-pods.ts";

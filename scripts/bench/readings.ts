@@ -2,11 +2,11 @@
 import { mkdirSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { BridgeProcess, bundleBridge } from "../../test/support/capabilities/bridges/bridge-process.ts";
-import { startMosquittoBridge } from "../../test/support/capabilities/bridges/mosquitto-bridge.ts";
-import { SensorClient } from "../../test/support/capabilities/bridges/sensor-client.ts";
-import { Door } from "../../test/support/platform/mqtt/door.ts";
-import { Mosquitto } from "../../test/support/platform/mqtt/mosquitto.ts";
+import { BridgeProcess, bundleBridge } from "#test/support/capabilities/bridges/bridge-process.ts";
+import { startMosquittoBridge } from "#test/support/capabilities/bridges/mosquitto-bridge.ts";
+import { SensorClient } from "#test/support/capabilities/bridges/sensor-client.ts";
+import { Door } from "#test/support/platform/mqtt/door.ts";
+import { Mosquitto } from "#test/support/platform/mqtt/mosquitto.ts";
 import { nodeFlags } from "../releasing/node-flags.ts";
 import { type BenchRun, isChosen } from "./bench-run.ts";
 import { compareClients } from "./bridge-client.ts";

@@ -1,8 +1,8 @@
 /** For how long a board's application is down while it is updated over a thin link, beside a global service of Docker Swarm. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { boardPaths } from "../../test/lab/lab-names.ts";
-import { waitUntil } from "../../test/lab/wait-until.ts";
+import { boardPaths } from "#test/lab/lab-names.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { type ImageLab, imageOf, secondsOf, stores, upImageLab } from "./image-lab.ts";
 import { formSwarm } from "./swarm.ts";

@@ -3,22 +3,22 @@
  * voter without a log. Everything is in one process, so the memory is that of all of it.
  */
 import { randomUUID } from "node:crypto";
-import { type Node, nodeResource } from "../../src/api/kinds/node.ts";
-import { type Pod, podResource } from "../../src/api/kinds/pod.ts";
-import { createApiServer } from "../../src/apiserver/api-server.ts";
-import { ensureServiceAccountKey } from "../../src/apiserver/authentication/service-account-key.ts";
-import { ensureBootstrapObjects } from "../../src/apiserver/bootstrap-objects.ts";
-import { EventStore } from "../../src/apiserver/events/event-store.ts";
-import { ApiClient } from "../../src/client/api-client.ts";
-import { SharedInformers } from "../../src/client/shared-informers.ts";
-import { runControllers } from "../../src/controllers/start-controllers.ts";
-import { apiPlugins } from "../../src/daemon/lists/api-plugins.ts";
-import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
-import { silentLogger } from "../../src/lib/logger.ts";
-import { systemClock, systemRandom } from "../../src/platform/host/system-clock.ts";
-import { schedulerController } from "../../src/scheduler/scheduler.ts";
-import { makeNode, makePod } from "../../test/support/client/objects.ts";
-import { SingleVoterStore } from "../../test/support/single-voter-store.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { createApiServer } from "#apiserver/api-server.ts";
+import { ensureServiceAccountKey } from "#apiserver/authentication/service-account-key.ts";
+import { ensureBootstrapObjects } from "#apiserver/bootstrap-objects.ts";
+import { EventStore } from "#apiserver/events/event-store.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { apiPlugins } from "#daemon/lists/api-plugins.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { systemClock, systemRandom } from "#platform/host/system-clock.ts";
+import { schedulerController } from "#scheduler/scheduler.ts";
+import { makeNode, makePod } from "#test/support/client/objects.ts";
+import { SingleVoterStore } from "#test/support/single-voter-store.ts";
 import type { BenchRun } from "./bench-run.ts";
 import { residentMb } from "./process-figures.ts";
 import { median } from "./statistics.ts";

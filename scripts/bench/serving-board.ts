@@ -1,14 +1,14 @@
 /** A board of this machine with so many Services, a pod to ask from and one that answers for the first of them. */
 
-import { publicKeyAnnotation } from "../../src/api/mesh-annotations.ts";
-import type { BoardService } from "../../src/api/services/board-service.ts";
-import { startNetwork } from "../../src/platform/host/network/start-network.ts";
-import type { RunCommand } from "../../src/platform/host/run-command.ts";
-import { systemClock } from "../../src/platform/host/system-clock.ts";
-import { waitUntil } from "../../test/lab/wait-until.ts";
-import { inSandbox, startBareBoard } from "../../test/support/platform/host/bare-board.ts";
-import { bareBoardContext } from "../../test/support/platform/host/bare-board-context.ts";
-import { answerIn } from "../../test/support/platform/host/traffic.ts";
+import { publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { startNetwork } from "#platform/host/network/start-network.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
+import { inSandbox, startBareBoard } from "#test/support/platform/host/bare-board.ts";
+import { bareBoardContext } from "#test/support/platform/host/bare-board-context.ts";
+import { answerIn } from "#test/support/platform/host/traffic.ts";
 import { manyServices } from "./many-services.ts";
 
 const askingPod = "10.42.1.2";

@@ -1,19 +1,19 @@
 /** Boards without containers, for a real fleet: real certificates, real links and real agents over a simulated engine. */
 import { join } from "node:path";
-import { MeasurementSender } from "../../src/agent/telemetry/send-measurements.ts";
-import { defaultPorts } from "../../src/api/services/kept-ports.ts";
-import { SimulatedRuntime } from "../../src/capabilities/demo/board/simulated-runtime.ts";
-import { joinFleet } from "../../src/daemon/commands/join.ts";
-import { inParallel } from "../../src/lib/in-parallel.ts";
-import type { JoinToken } from "../../src/lib/join-token.ts";
-import { silentLogger } from "../../src/lib/logger.ts";
-import { FleetDirectory } from "../../src/platform/host/fleet-directory.ts";
-import { readBoardFacts } from "../../src/platform/host/measurements/board-facts.ts";
-import { boardGauge } from "../../src/platform/host/measurements/board-gauge.ts";
-import { systemClock, systemRandom } from "../../src/platform/host/system-clock.ts";
-import { MqttAgentLink } from "../../src/platform/mqtt/mqtt-agent-link.ts";
-import { startTestAgent } from "../../test/support/agent/start-test-agent.ts";
-import { TestMounts, TestSliceStore } from "../../test/support/agent/test-board.ts";
+import { MeasurementSender } from "#agent/telemetry/send-measurements.ts";
+import { defaultPorts } from "#api/services/kept-ports.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { joinFleet } from "#daemon/commands/join.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import type { JoinToken } from "#lib/join-token.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { readBoardFacts } from "#platform/host/measurements/board-facts.ts";
+import { boardGauge } from "#platform/host/measurements/board-gauge.ts";
+import { systemClock, systemRandom } from "#platform/host/system-clock.ts";
+import { MqttAgentLink } from "#platform/mqtt/mqtt-agent-link.ts";
+import { startTestAgent } from "#test/support/agent/start-test-agent.ts";
+import { TestMounts, TestSliceStore } from "#test/support/agent/test-board.ts";
 
 const joinsAtOnce = 8;
 /** They share one process: while it is busy, the voter must not take a thousand boards for lost. */

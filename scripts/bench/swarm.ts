@@ -1,5 +1,5 @@
 /** Docker Swarm on the engines of a lab: the peer that boards with the same hardware could run instead. */
-import type { Lab } from "../../test/lab/lab.ts";
+import type { Lab } from "#test/lab/lab.ts";
 
 /** The first board manages, the others work. */
 export async function formSwarm(lab: Lab): Promise<void> {

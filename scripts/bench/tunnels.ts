@@ -1,8 +1,8 @@
 /** What boards could use between them instead of Bramble's network: WireGuard alone, and Swarm's encrypted overlay. */
-import { runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
-import type { Lab } from "../../test/lab/lab.ts";
-import { boardNamespace, namespacePath } from "../../test/lab/lab-names.ts";
-import { initOf, processesIn } from "../../test/lab/namespace-processes.ts";
+import { runCommandWithPrefix } from "#platform/host/run-command.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { boardNamespace, namespacePath } from "#test/lab/lab-names.ts";
+import { initOf, processesIn } from "#test/lab/namespace-processes.ts";
 import { sampleImageName } from "../sample-image.ts";
 import type { Path } from "./measured-path.ts";
 import { formSwarm } from "./swarm.ts";

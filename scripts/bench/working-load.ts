@@ -1,5 +1,5 @@
 /** What a working board runs: ten pods with three exec probes, a log line, a reading and a copied claim, and an hourly CronJob. */
-import { mosquittoImageName } from "../../test/lab/mosquitto-image.ts";
+import { mosquittoImageName } from "#test/lab/mosquitto-image.ts";
 import { sampleImageName } from "../sample-image.ts";
 
 export const workingBoard = "b2";

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { createReadStream, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { basename } from "node:path";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import {
   type BlockRange,
   blockBytes,

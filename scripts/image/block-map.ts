@@ -1,5 +1,5 @@
 /** The block map beside an image: which blocks a card must be given, with a checksum each, so that flashing skips the rest. Pure. */
-import { assert } from "../../src/lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 
 export const blockBytes = 4096;
 

@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import { imageLimits } from "../../src/doctor/image-limits.ts";
-import { UsageError } from "../../src/lib/errors.ts";
+import { imageLimits } from "#doctor/image-limits.ts";
+import { UsageError } from "#lib/errors.ts";
 import { assembleImage, checksumLine, compressImage, mapImage } from "./assemble-image.ts";
 import { layoutOf } from "./layout.ts";
 import { bundleName, makeBundle } from "./make-bundle.ts";

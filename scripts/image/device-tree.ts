@@ -1,5 +1,5 @@
 /** Reads a compiled device tree (Devicetree Specification, chapter 5). Pure. */
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 export interface TreeNode {
   /** Such as `/soc/mmc@7e202000`. */

@@ -1,7 +1,7 @@
 /** Finds the kernel's files in a root. Their places differ between Debian's releases. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { parseDeviceTree, type TreeNode } from "./device-tree.ts";
 
 export interface KernelFiles {

@@ -1,5 +1,5 @@
 /** Which modules the first file system needs, and in which order they are loaded. Pure. */
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 /**
  * The files of `wanted` and of all that they depend on, each after what it needs; those built into the kernel are left

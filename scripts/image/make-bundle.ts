@@ -1,7 +1,7 @@
 /** Packs a root file system as a RAUC bundle. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { SystemDescription } from "../../src/capabilities/upgrades/linux/system-files.ts";
+import type { SystemDescription } from "#capabilities/upgrades/linux/system-files.ts";
 import { runProgram } from "./run-program.ts";
 
 /** By this name, `bramble release sign` lists it as a system. */

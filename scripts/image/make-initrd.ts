@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type CpioEntry, cpioArchive } from "./cpio.ts";
 import { type KernelFiles, readDeviceTree } from "./kernel-files.ts";
 import { moduleName, modulesToLoad } from "./kernel-modules.ts";

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { bootTexts, initrdName, kernelName, piKernelName, uBootName } from "./boot-texts.ts";
 import { overlaySource } from "./device-tree.ts";
 import { type KernelFiles, kernelOf, readDeviceTree } from "./kernel-files.ts";

@@ -13,8 +13,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { imageLimitsPath } from "../../src/doctor/image-limits.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { imageLimitsPath } from "#doctor/image-limits.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { type Recipe, recipesDirectory } from "./recipe.ts";
 import { listPackageLayers, rootCommand } from "./root-packages.ts";
 import { runProgram } from "./run-program.ts";

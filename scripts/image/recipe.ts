@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { z } from "zod";
-import { imageLimitNames } from "../../src/doctor/image-limits.ts";
-import { messageOf, UsageError } from "../../src/lib/errors.ts";
+import { imageLimitNames } from "#doctor/image-limits.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 
 export const recipesDirectory = join(import.meta.dirname, "../../firmware-images");
 

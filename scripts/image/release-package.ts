@@ -1,7 +1,7 @@
 /** Where `scripts/release` leaves bramble's package. */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 const releaseDirectory = join(import.meta.dirname, "../../dist/release");
 

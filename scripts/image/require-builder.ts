@@ -1,6 +1,6 @@
 /** Whether this machine can build images; each want is one line that says what to do. */
 import { spawnSync } from "node:child_process";
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 /** Throws `UsageError`. */
 export function requireBuilder(): void {

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 const shownLinesMax = 15;
 

@@ -1,11 +1,7 @@
 /** What a root needs to run in a slot: its own kernel, its description, and RAUC's settings. */
 import { copyFileSync, cpSync, linkSync, mkdirSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import {
-  descriptionPath,
-  keyringPath,
-  type SystemDescription,
-} from "../../src/capabilities/upgrades/linux/system-files.ts";
+import { descriptionPath, keyringPath, type SystemDescription } from "#capabilities/upgrades/linux/system-files.ts";
 import { initrdName, kernelName, slotArguments, slotBootDirectory } from "./boot-texts.ts";
 import { kernelOf } from "./kernel-files.ts";
 import { type Recipe, recipesDirectory } from "./recipe.ts";

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { powerSavingRule } from "../../src/doctor/checks/neighbours.ts";
+import { powerSavingRule } from "#doctor/checks/neighbours.ts";
 import { recipesDirectory } from "./recipe.ts";
 
 const inImage = (path: string) => join(recipesDirectory, "system", path);

@@ -1,7 +1,7 @@
 /** The files of a release that boards get, for a release's directory and for the npm package. */
 import { copyFileSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { writeReleaseLists } from "../../src/capabilities/upgrades/linux/list-release.ts";
+import { writeReleaseLists } from "#capabilities/upgrades/linux/list-release.ts";
 import { bundledVersion } from "../bundle.ts";
 import type { Architecture } from "./architectures.ts";
 import { type Component, formatNotices } from "./components.ts";

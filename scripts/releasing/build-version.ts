@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { globSync, lstatSync, readFileSync, realpathSync } from "node:fs";
 import { join, normalize } from "node:path";
-import { isVersion } from "../../src/api/release-version.ts";
+import { isVersion } from "#api/release-version.ts";
 
 /** What goes into a build. */
 const sources = ["package.json", "package-lock.json", "config", "docs/guides", "packaging", "scripts", "src"];

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { unmanagedLinks } from "../../src/doctor/checks/neighbours.ts";
+import { unmanagedLinks } from "#doctor/checks/neighbours.ts";
 import type { Architecture } from "./architectures.ts";
 import { type Compression, formatDebianArchive, type PackedFile } from "./debian-archive.ts";
 import { manPages } from "./man-pages.ts";

@@ -2,7 +2,7 @@
  * Node needs `libatomic.so.1`, which a minimal Debian and our own images lack. An upgrade brings a board only the executable, so
  * that may need no new library. Node imports one function from it, always for eight aligned bytes: it gets its own copy instead.
  */
-import { assert } from "../../src/lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import type { Architecture } from "./architectures.ts";
 import { defineImport, findSymbol, forgetLibrary, locateCode } from "./elf-file.ts";
 

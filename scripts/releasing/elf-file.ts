@@ -1,5 +1,5 @@
 /** Reads and changes the sections and symbols of a program in the format ELF64 (`man 5 elf`). */
-import { assert } from "../../src/lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 
 /** Offsets in the file header, in a section header, and in the entries of tables. */
 export const fileHeader = { sectionsAt: 0x28, sectionCount: 0x3c, namesIndex: 0x3e } as const;

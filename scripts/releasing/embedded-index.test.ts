@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { openIndexedFiles } from "../../src/platform/host/embedded-files.ts";
+import { openIndexedFiles } from "#platform/host/embedded-files.ts";
 import { appendEmbeddedIndex } from "./embedded-index.ts";
 
 it("reads an embedded file by the index, and throws once the executable is unreadable", () => {

@@ -1,7 +1,7 @@
 /** Writes the index by which `src/platform/host/embedded-files.ts` reads the executable's files. */
 import { appendFileSync, readFileSync } from "node:fs";
-import { assert } from "../../src/lib/assert.ts";
-import { type EmbeddedPlace, embeddedIndex } from "../../src/platform/host/embedded-files.ts";
+import { assert } from "#lib/assert.ts";
+import { type EmbeddedPlace, embeddedIndex } from "#platform/host/embedded-files.ts";
 
 /** `assets` has the path of each embedded file, by its name in the executable. */
 export function appendEmbeddedIndex(executable: string, assets: Readonly<Record<string, string>>): void {

@@ -1,6 +1,6 @@
 /** Generates the man pages from the program's own help: `bramble(1)`, and a page for each of its commands. */
 import type { Command } from "commander";
-import { programOfBramble } from "../../test/support/cli/bramble-command.ts";
+import { programOfBramble } from "#test/support/cli/bramble-command.ts";
 import { argumentUsage, capitalize, fullName, listRunnable, optionText } from "../command-help.ts";
 
 /** Returns the pages in roff by their file names, such as `bramble-volume.1`. */

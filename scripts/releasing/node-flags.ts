@@ -1,7 +1,7 @@
 /** Node as the program runs on it. */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { openParts } from "../../src/daemon/parts-format.ts";
+import { openParts } from "#daemon/parts-format.ts";
 import { locateCalledFunctions, readCalledFunctions } from "../training/called-functions.ts";
 import { runTool } from "./run-tool.ts";
 

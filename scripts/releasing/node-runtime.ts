@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { readFromTarGz } from "#platform/host/read-from-tar-gz.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { readFromTarGz } from "../../src/platform/host/read-from-tar-gz.ts";
 import type { Architecture } from "./architectures.ts";
 import { runTool } from "./run-tool.ts";
 

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Script } from "node:vm";
 import { afterAll, expect, it } from "vitest";
-import { type Part, thisV8 } from "../../src/daemon/parts-format.ts";
-import { runParts } from "../../src/daemon/program-parts.ts";
+import { type Part, thisV8 } from "#daemon/parts-format.ts";
+import { runParts } from "#daemon/program-parts.ts";
 import { writeParts } from "./parts-file.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "bramble-parts-"));

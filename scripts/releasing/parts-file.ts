@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { writeFileSync } from "node:fs";
 import { crc32 } from "node:zlib";
-import { indexLengthDigits, type Part, type PartHead, type PartsIndex } from "../../src/daemon/parts-format.ts";
+import { indexLengthDigits, type Part, type PartHead, type PartsIndex } from "#daemon/parts-format.ts";
 
 /** `codeOf` is the V8 that has made the code. */
 export function writeParts(path: string, parts: readonly Part[], codeOf?: string): void {

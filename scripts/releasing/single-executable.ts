@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, join, sep } from "node:path";
-import { assert } from "../../src/lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { bundleEntry } from "../bundle.ts";
 import { dashboardInputs } from "../bundle-dashboard.ts";
 import { type BundledPart, bundleParts } from "../bundle-parts.ts";

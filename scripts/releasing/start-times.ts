@@ -1,9 +1,9 @@
 /** How long an executable takes to start, on this machine as it is just now. */
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { upLab } from "../../test/lab/lab.ts";
-import { boardAddress, boardPaths } from "../../test/lab/lab-names.ts";
-import { removeLab } from "../../test/lab/remove-lab.ts";
+import { upLab } from "#test/lab/lab.ts";
+import { boardAddress, boardPaths } from "#test/lab/lab-names.ts";
+import { removeLab } from "#test/lab/remove-lab.ts";
 import { type Architecture, runnerOf } from "./architectures.ts";
 import { runTool } from "./run-tool.ts";
 

@@ -1,5 +1,5 @@
 /** Removes symbols and debugging data from a program, as `strip` does, on systems that have no binutils for its kind. */
-import { assert } from "../../src/lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { fileHeader, readOffset, readSections, sectionHeader } from "./elf-file.ts";
 
 const loadedFlag = 2;

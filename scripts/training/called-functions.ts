@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Part } from "../../src/daemon/parts-format.ts";
+import type { Part } from "#daemon/parts-format.ts";
 import type { TextRange } from "./compile-functions.ts";
 import { findFunctions } from "./find-functions.ts";
 

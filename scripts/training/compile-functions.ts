@@ -1,6 +1,6 @@
 /** Makes V8 compile functions without calling them. Only its debugger can: it does so when it looks for breakpoints. */
 import { Session } from "node:inspector/promises";
-import { assert } from "../../src/lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 
 /** Offsets in a text; `end` is not included. */
 export interface TextRange {

@@ -5,9 +5,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync,
 import type { Profiler } from "node:inspector";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Part } from "../../src/daemon/parts-format.ts";
-import { waitUntil } from "../../test/lab/wait-until.ts";
-import { freePorts } from "../../test/support/free-ports.ts";
+import type { Part } from "#daemon/parts-format.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
+import { freePorts } from "#test/support/free-ports.ts";
 import { bundleEntry } from "../bundle.ts";
 import { writeParts } from "../releasing/parts-file.ts";
 import { runTool } from "../releasing/run-tool.ts";

@@ -1,13 +1,13 @@
 /** The services and settings that all pod workers of a board share. */
 
-import type { Pod } from "../api/kinds/pod.ts";
-import type { PodStatus } from "../api/kinds/pod-status.ts";
-import type { BoardService } from "../api/services/board-service.ts";
-import type { Clock } from "../lib/clock.ts";
-import type { Logger } from "../lib/logger.ts";
-import type { Random } from "../lib/random.ts";
-import type { Semaphore } from "../lib/semaphore.ts";
-import type { ReportItem } from "../protocol/board-link.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Random } from "#lib/random.ts";
+import type { Semaphore } from "#lib/semaphore.ts";
+import type { ReportItem } from "#protocol/board-link.ts";
 import type { Refusal } from "./admission/plan.ts";
 import type { ImageHistory } from "./disk/image-history.ts";
 import type { EventRecorder } from "./events/event-recorder.ts";

@@ -1,12 +1,12 @@
 /** The services that the agent shares with a board's other parts. */
 
-import type { Endpoint } from "../lib/endpoint.ts";
-import type { MetricFamily } from "../lib/metrics.ts";
-import { defineFeed, defineLatest, defineService, defineServiceList } from "../lib/parts/part-service.ts";
-import type { BoardJobSummary } from "../protocol/board-job-summary.ts";
-import type { BridgeTelemetry } from "../protocol/telemetry/bridge-telemetry.ts";
-import type { VolumeUse } from "../protocol/telemetry/carriers.ts";
-import type { DiskWrites, UplinkUse } from "../protocol/telemetry/node-telemetry.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
+import type { MetricFamily } from "#lib/metrics.ts";
+import { defineFeed, defineLatest, defineService, defineServiceList } from "#lib/parts/part-service.ts";
+import type { BoardJobSummary } from "#protocol/board-job-summary.ts";
+import type { BridgeTelemetry } from "#protocol/telemetry/bridge-telemetry.ts";
+import type { VolumeUse } from "#protocol/telemetry/carriers.ts";
+import type { DiskWrites, UplinkUse } from "#protocol/telemetry/node-telemetry.ts";
 import type { SpareSpace } from "./disk/spare-space.ts";
 import type { OpenExtension } from "./extension.ts";
 import type { NameResolution } from "./pod/pod-files.ts";

@@ -1,10 +1,10 @@
 /** Runs a worker for each pod in the board's slice or in its engine. */
 
-import type { Node } from "../api/kinds/node.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import { isPodFinished, isPodReady } from "../api/kinds/pod-state.ts";
-import type { PodStatus } from "../api/kinds/pod-status.ts";
-import type { Latest } from "../lib/feed.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isPodReady } from "#api/kinds/pod-state.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import type { Latest } from "#lib/feed.ts";
 import { planResize, type Refusal } from "./admission/plan.ts";
 import { PodAdmission } from "./admission/pod-admission.ts";
 import type { AgentContext } from "./agent-context.ts";

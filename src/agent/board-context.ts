@@ -1,11 +1,11 @@
 /** The context that all parts of a board share: the desired state, the reporter, and the link that feeds both. */
-import { healthOf } from "../api/rules/board-health.ts";
-import type { Environment } from "../client/controller.ts";
-import { messageOf } from "../lib/errors.ts";
-import { Feed, Latest } from "../lib/feed.ts";
-import type { Fault } from "../lib/parts/fault.ts";
-import { HealthTable } from "../lib/parts/health-table.ts";
-import type { AgentLink, SliceMessage } from "../protocol/board-link.ts";
+import { healthOf } from "#api/rules/board-health.ts";
+import type { Environment } from "#client/controller.ts";
+import { messageOf } from "#lib/errors.ts";
+import { Feed, Latest } from "#lib/feed.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { HealthTable } from "#lib/parts/health-table.ts";
+import type { AgentLink, SliceMessage } from "#protocol/board-link.ts";
 import { BoardReporter } from "./board-reporter.ts";
 import { type BoardSlice, DesiredState } from "./desired-state.ts";
 import { AgentSession } from "./link/agent-session.ts";

@@ -1,10 +1,10 @@
 /** What the fleet hears of a board whose parts break, with a real agent on a simulated engine. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../test/support/agent/test-board.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { nodeSchema } from "../api/kinds/node.ts";
-import { healthOf } from "../api/rules/board-health.ts";
+import { nodeSchema } from "#api/kinds/node.ts";
+import { healthOf } from "#api/rules/board-health.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 
 let bench: AgentBench;
 

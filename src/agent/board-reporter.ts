@@ -1,9 +1,9 @@
 /** Sends the board's reports, events, Node and health changes to the fleet. */
-import { Feed } from "../lib/feed.ts";
-import type { Logger } from "../lib/logger.ts";
-import { describeRow } from "../lib/parts/fault.ts";
-import type { HealthChange, HealthTable } from "../lib/parts/health-table.ts";
-import type { ReportItem } from "../protocol/board-link.ts";
+import { Feed } from "#lib/feed.ts";
+import type { Logger } from "#lib/logger.ts";
+import { describeRow } from "#lib/parts/fault.ts";
+import type { HealthChange, HealthTable } from "#lib/parts/health-table.ts";
+import type { ReportItem } from "#protocol/board-link.ts";
 import { EventRecorder, type EventSubject } from "./events/event-recorder.ts";
 import { NodeReporter, type NodeReporterOptions } from "./node/node-reporter.ts";
 

@@ -1,9 +1,9 @@
 /** The board's desired state. Each part reads it here and subscribes to the changes that it needs. */
-import type { BoardPolicyChange } from "../api/rules/network-policy/board-policies.ts";
-import type { BoardServiceChange } from "../api/services/board-service.ts";
-import { Feed, Latest } from "../lib/feed.ts";
-import type { SliceObject } from "../protocol/board-link.ts";
-import type { FleetChange } from "../protocol/fleet-part.ts";
+import type { BoardPolicyChange } from "#api/rules/network-policy/board-policies.ts";
+import type { BoardServiceChange } from "#api/services/board-service.ts";
+import { Feed, Latest } from "#lib/feed.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import type { FleetChange } from "#protocol/fleet-part.ts";
 import type { SliceView } from "./slice/slice-view.ts";
 
 export interface BoardSlice {

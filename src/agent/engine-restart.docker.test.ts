@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../test/support/agent/test-board.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { importBusybox, type PrivateDocker } from "../../test/support/private-docker.ts";
-import { startPrivateEngine } from "../../test/support/private-engine.ts";
-import { openRuntime } from "../platform/docker/open-runtime.ts";
-import { systemClock } from "../platform/host/system-clock.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { importBusybox, type PrivateDocker } from "#test/support/private-docker.ts";
+import { startPrivateEngine } from "#test/support/private-engine.ts";
 
 const waitMs = 60_000;
 

@@ -1,7 +1,7 @@
 /** A capability extends the agent with one `AgentExtension`, which its part adds to `agentExtensionList`. */
 
-import type { Pod } from "../api/kinds/pod.ts";
-import type { PodStatus } from "../api/kinds/pod-status.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { BoardContext } from "./board-context.ts";
 import type { PodHooks } from "./pod/pod-hooks.ts";

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { type AgentBench, agentBench } from "../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject, TestBoard } from "../../test/support/agent/test-board.ts";
-import { makeService } from "../../test/support/client/objects.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { passTime } from "../../test/support/lib/pass-time.ts";
-import type { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import { podStatusSchema } from "../api/kinds/pod-status.ts";
-import type { SimulatedRuntime } from "../capabilities/demo/board/simulated-runtime.ts";
-import { apiObject } from "../protocol/board-link.ts";
+import { podStatusSchema } from "#api/kinds/pod-status.ts";
+import type { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { apiObject } from "#protocol/board-link.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { makeService } from "#test/support/client/objects.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import type { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { label } from "./pod/observed-pod.ts";
 import { RuntimeUnavailableError } from "./ports/runtime.ts";
 

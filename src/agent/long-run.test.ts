@@ -1,12 +1,12 @@
 /** A small board with nobody near it, for 24 days. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../test/support/agent/test-board.ts";
-import { passTime } from "../../test/support/lib/pass-time.ts";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import { nodeSchema } from "../api/kinds/node.ts";
-import { isConditionTrue } from "../api/meta/condition.ts";
-import { SimulatedRuntime } from "../capabilities/demo/board/simulated-runtime.ts";
-import { kernelDate, msBetween } from "../lib/dates.ts";
+import { nodeSchema } from "#api/kinds/node.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { kernelDate, msBetween } from "#lib/dates.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { pauseImage } from "./pause-image/pause-name.ts";
 import { label } from "./pod/observed-pod.ts";
 import type { RuntimeContainer } from "./ports/runtime.ts";

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject, type TestBoard } from "../../test/support/agent/test-board.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import type { SimulatedRuntime } from "../capabilities/demo/board/simulated-runtime.ts";
+import type { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject, type TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { label } from "./pod/observed-pod.ts";
 
 describe("a board's agent", () => {

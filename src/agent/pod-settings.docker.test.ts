@@ -4,14 +4,14 @@ import { existsSync, globSync, mkdirSync, readFileSync, symlinkSync, truncateSyn
 import { cpus } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../test/support/agent/test-board.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import type { PodStatus } from "../api/kinds/pod-status.ts";
-import { engineSocketPath } from "../platform/docker/engine-socket.ts";
-import { openRuntime } from "../platform/docker/open-runtime.ts";
-import { systemClock } from "../platform/host/system-clock.ts";
-import { boardMounts } from "../platform/host/volumes/board-mounts.ts";
-import { tarArchiver } from "../platform/host/volumes/tar-archiver.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { tarArchiver } from "#platform/host/volumes/tar-archiver.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { label } from "./pod/observed-pod.ts";
 
 const image = "busybox:test";

@@ -1,12 +1,12 @@
 /** The engine's processes that watch over a pod's containers: see `docs/decisions/pod-sandbox.md`. */
 import { readFileSync } from "node:fs";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../test/support/agent/test-board.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import type { PodStatus } from "../api/kinds/pod-status.ts";
-import { engineSocketPath } from "../platform/docker/engine-socket.ts";
-import { openRuntime } from "../platform/docker/open-runtime.ts";
-import { systemClock } from "../platform/host/system-clock.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { label } from "./pod/observed-pod.ts";
 
 const waitMs = 60_000;

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { type AgentBench, agentBench } from "../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject, type TestBoard } from "../../test/support/agent/test-board.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { passTime } from "../../test/support/lib/pass-time.ts";
-import type { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import type { ImageRequest } from "../capabilities/images/board/ports.ts";
+import type { ImageRequest } from "#capabilities/images/board/ports.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject, type TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import type { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { FetchError } from "./ports/images.ts";
 
 describe("a board's agent", () => {

@@ -1,12 +1,12 @@
 /** Pulls from Debian's docker-registry, which lets nobody in without a user name and a password. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../test/support/agent/test-board.ts";
-import { type DockerRegistry, registryPassword, startDockerRegistry } from "../../test/support/docker-registry.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { importBusybox } from "../../test/support/private-docker.ts";
-import { engineSocketPath } from "../platform/docker/engine-socket.ts";
-import { openRuntime } from "../platform/docker/open-runtime.ts";
-import { systemClock } from "../platform/host/system-clock.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { type DockerRegistry, registryPassword, startDockerRegistry } from "#test/support/docker-registry.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { importBusybox } from "#test/support/private-docker.ts";
 import { label } from "./pod/observed-pod.ts";
 
 const waitMs = 60_000;

@@ -1,8 +1,8 @@
 /** Containers that must run once do not start again when somebody removes them from the engine. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../test/support/agent/test-board.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { label } from "./pod/observed-pod.ts";
 
 const image = "busybox:test";

@@ -2,12 +2,12 @@ import { access, lstat, readFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../test/support/agent/test-board.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { engineSocketPath } from "../platform/docker/engine-socket.ts";
-import { openRuntime } from "../platform/docker/open-runtime.ts";
-import { systemClock } from "../platform/host/system-clock.ts";
-import { boardMounts } from "../platform/host/volumes/board-mounts.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { label } from "./pod/observed-pod.ts";
 
 const image = "busybox:test";

@@ -1,13 +1,13 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject, type TestBoard } from "../../test/support/agent/test-board.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { passTime } from "../../test/support/lib/pass-time.ts";
-import type { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import type { PodCondition } from "../api/kinds/pod-status.ts";
-import type { SimulatedRuntime } from "../capabilities/demo/board/simulated-runtime.ts";
+import type { PodCondition } from "#api/kinds/pod-status.ts";
+import type { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject, type TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import type { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { pauseImage } from "./pause-image/pause-name.ts";
 import { label } from "./pod/observed-pod.ts";
 

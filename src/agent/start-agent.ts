@@ -1,11 +1,11 @@
 /** Starts the agent, which runs the board's pods, and its parts for the engine, the disks and the pods' links. */
 
 import { join } from "node:path";
-import { isPodFinished } from "../api/kinds/pod-state.ts";
-import { imageUsesOf } from "../api/rules/images/pod-images.ts";
-import type { Latest } from "../lib/feed.ts";
-import { type Part, runPart } from "../lib/parts/part-loop.ts";
-import { Semaphore } from "../lib/semaphore.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import type { Latest } from "#lib/feed.ts";
+import { type Part, runPart } from "#lib/parts/part-loop.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import { BoardAgent } from "./board-agent.ts";
 import type { BoardContext } from "./board-context.ts";
 import { freeSpaceOf } from "./disk/free-space.ts";

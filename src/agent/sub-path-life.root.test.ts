@@ -2,11 +2,11 @@
 import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../test/support/agent/test-board.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import { SimulatedRuntime } from "../capabilities/demo/board/simulated-runtime.ts";
-import { boardMounts } from "../platform/host/volumes/board-mounts.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import type { Mounts } from "./ports/files.ts";
 import type { RuntimeMount } from "./ports/runtime.ts";
 

@@ -3,14 +3,14 @@
 import { mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../test/support/agent/test-board.ts";
-import { startSwapper } from "../../test/support/agent/volumes/swapper.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { repetitions } from "../../test/support/repetitions.ts";
-import { engineSocketPath } from "../platform/docker/engine-socket.ts";
-import { openRuntime } from "../platform/docker/open-runtime.ts";
-import { systemClock } from "../platform/host/system-clock.ts";
-import { boardMounts } from "../platform/host/volumes/board-mounts.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { startSwapper } from "#test/support/agent/volumes/swapper.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { label } from "./pod/observed-pod.ts";
 
 const victims = repetitions({ usual: 4, long: 10 });

@@ -2,7 +2,7 @@
  * Holds back pods that another board may have taken over while this one was off, whose data may be outdated, or that need
  * a token, until a voter confirms the slice or a time limit has passed.
  */
-import type { Pod } from "../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import type { AgentContext } from "./agent-context.ts";
 
 /** How long a StatefulSet pod, a client of the API, or a pod with a volume on this board waits after the agent starts. */

@@ -1,13 +1,13 @@
 /** A whole agent with the clocks of a real board: it has a `FleetClock`, and its engine has the kernel's date. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../test/support/agent/test-board.ts";
-import { passTime } from "../../test/support/lib/pass-time.ts";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import { podStatusSchema } from "../api/kinds/pod-status.ts";
-import { SimulatedRuntime } from "../capabilities/demo/board/simulated-runtime.ts";
-import type { Clock } from "../lib/clock.ts";
-import { fleetDate } from "../lib/dates.ts";
-import { FleetClock } from "../lib/fleet-clock.ts";
+import { podStatusSchema } from "#api/kinds/pod-status.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import type { Clock } from "#lib/clock.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { FleetClock } from "#lib/fleet-clock.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { label } from "./pod/observed-pod.ts";
 
 const hourMs = 3_600_000;

@@ -3,8 +3,8 @@
  * write an object back. Bramble drops them too, unless they are already stored: the object's hash must not change.
  */
 import { z } from "zod";
-import { definitionPrefix, isPlainObject } from "../api/meta/schema.ts";
-import { fieldsOf, type Unwrapped, unwrap } from "../api/meta/schema-walk.ts";
+import { definitionPrefix, isPlainObject } from "#api/meta/schema.ts";
+import { fieldsOf, type Unwrapped, unwrap } from "#api/meta/schema-walk.ts";
 import { omitEmptyFields } from "./protobuf/numbered-fields.ts";
 
 type Fields = Readonly<Record<string, unknown>>;

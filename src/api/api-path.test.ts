@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { builtInKinds } from "../daemon/lists/kinds.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { apiPath, pathOfObject } from "./api-path.ts";
 import { objectPath } from "./resource-path.ts";
 

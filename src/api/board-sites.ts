@@ -1,6 +1,6 @@
 /** Groups boards into sites: by their site label, or else by their LAN. */
 
-import { formatPrefix, includesAddress, type Prefix, parseNetwork, parsePrefix } from "../lib/ipv4.ts";
+import { formatPrefix, includesAddress, type Prefix, parseNetwork, parsePrefix } from "#lib/ipv4.ts";
 import { lanAnnotation, siteLabel } from "./board-labels.ts";
 
 /** The fields of a Node that decide its site. A board's slice has them for the other boards too. */

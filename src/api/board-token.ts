@@ -1,5 +1,5 @@
 /** A join token for boards, stored as a Secret of the type of Kubernetes' bootstrap tokens. */
-import type { TokenCredential } from "../lib/join-token.ts";
+import type { TokenCredential } from "#lib/join-token.ts";
 import type { Secret } from "./kinds/secret.ts";
 import { base64OfText } from "./meta/base64.ts";
 import { formatTime } from "./meta/time.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { builtInKinds } from "../daemon/lists/kinds.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { daemonSetResource } from "./kinds/apps/daemon-set.ts";
 import { nodeResource } from "./kinds/node.ts";
 import { podResource } from "./kinds/pod.ts";

@@ -1,6 +1,6 @@
 /** Builds the `Resource` of a kind from a definition that lists only the kind's specific behavior. */
 
-import { sameJson } from "../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { ApiObject } from "./meta/object-meta.ts";
 import type { Cell, ColumnDefinition } from "./meta/table.ts";
 import type { Backing, Resource, ScaleAccess } from "./resource.ts";

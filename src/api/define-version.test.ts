@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { objectOf } from "../../test/support/api/arbitrary-object.ts";
-import { builtInKinds } from "../daemon/lists/kinds.ts";
-import { sameJson } from "../lib/same-json.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { objectOf } from "#test/support/api/arbitrary-object.ts";
 import { unwrap } from "./meta/schema-walk.ts";
 import { apiVersionOfResource } from "./resource.ts";
 

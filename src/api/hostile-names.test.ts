@@ -1,7 +1,7 @@
 /** Names that JavaScript's objects have members of, and bodies made to exhaust a parser, are data like any other. */
 import { afterEach, describe, expect, it } from "vitest";
-import { createErrors } from "../../test/support/api/kind-under-test.ts";
-import { applyStrategicMergePatch } from "../api-machinery/patch/strategic-merge-patch.ts";
+import { applyStrategicMergePatch } from "#api-machinery/patch/strategic-merge-patch.ts";
+import { createErrors } from "#test/support/api/kind-under-test.ts";
 import { configMapResource } from "./kinds/config-map.ts";
 import { nodeResource } from "./kinds/node.ts";
 import { podResource } from "./kinds/pod.ts";

@@ -1,5 +1,5 @@
 /** Adds validation and warnings to a kind, for annotations that the kind's own rules do not cover. */
-import { assert } from "../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { KindTable } from "./kind-table.ts";
 import type { ApiObject } from "./meta/object-meta.ts";
 import type { AnyResource } from "./resource.ts";

@@ -1,8 +1,8 @@
 /** Parses a request body into an object of a kind, or into a list of field errors. */
 
 import type { z } from "zod";
-import { tooDeepMessage } from "../lib/nesting.ts";
-import { ownValue } from "../lib/own-value.ts";
+import { tooDeepMessage } from "#lib/nesting.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { ApiError } from "./api-error.ts";
 import type { ApiObject } from "./meta/object-meta.ts";
 import { isPlainObject, wrongTypeMessage } from "./meta/schema.ts";

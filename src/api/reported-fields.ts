@@ -2,7 +2,7 @@
  * The field paths that Kubernetes reports for mistakes, where they differ from those in the manifest. Kubernetes
  * validates internal types, and often omits list indexes. Programs that read a cause's `field` expect these paths.
  */
-import { sameJson } from "../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { isPlainObject } from "./meta/schema.ts";
 import type { AnyResource } from "./resource.ts";
 import type { Cause } from "./validation/cause.ts";

@@ -1,6 +1,6 @@
 /** The URL paths of objects on the API server. */
 
-import { percentDecode } from "../lib/percent-decode.ts";
+import { percentDecode } from "#lib/percent-decode.ts";
 import { apiVersionOf } from "./meta/type-meta.ts";
 import type { Resource } from "./resource.ts";
 import type { Subresource } from "./subresources.ts";

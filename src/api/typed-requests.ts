@@ -1,9 +1,9 @@
 /** Requests for objects of a known kind, which the command line and the dashboard both make. */
 import { z } from "zod";
-import { UsageError } from "../lib/errors.ts";
-import { toOneLine } from "../lib/one-line.ts";
-import { retry, type Timer } from "../lib/poll.ts";
-import type { Random } from "../lib/random.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { retry, type Timer } from "#lib/poll.ts";
+import type { Random } from "#lib/random.ts";
 import { ApiError } from "./api-error.ts";
 import { isNodeReady, type Node, nodeResource } from "./kinds/node.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "./kinds/persistent-volume-claim.ts";

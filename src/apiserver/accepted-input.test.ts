@@ -1,7 +1,7 @@
 /** Unusual input that is accepted as in Kubernetes, and input that is refused because it could do nothing. */
 import { beforeEach, describe, expect, it } from "vitest";
-import type { LooseReply } from "../../test/support/apiserver/test-api.ts";
-import { TestApi } from "../../test/support/apiserver/test-api.ts";
+import type { LooseReply } from "#test/support/apiserver/test-api.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 const core = "/api/v1/namespaces/default";
 const metadata = { name: "web" };

@@ -1,19 +1,19 @@
 /** Adds a kind by `docs/checklists/add-a-kind.md`: what the document says follows by itself must follow. */
 import { describe, expect, it } from "vitest";
 import type { z } from "zod";
-import { cells, created, createErrors, updateErrors } from "../../test/support/api/kind-under-test.ts";
-import { defineResource } from "../api/define-resource.ts";
-import { defineVersion } from "../api/define-version.ts";
-import { objectMetaSchema } from "../api/meta/object-meta.ts";
-import { define, int32Value, mergeList, requiredText, text } from "../api/meta/schema.ts";
-import { typeMeta } from "../api/meta/type-meta.ts";
-import { ageColumn, nameColumn } from "../api/printing.ts";
-import type { Resource } from "../api/resource.ts";
-import { invalid } from "../api/validation/cause.ts";
-import { validateUnchanged } from "../api/validation/object-meta.ts";
-import { buildOpenApiDocument } from "../api-machinery/openapi/build-document.ts";
-import { applyStrategicMergePatch } from "../api-machinery/patch/strategic-merge-patch.ts";
-import { builtInKinds } from "../daemon/lists/kinds.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { defineVersion } from "#api/define-version.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, int32Value, mergeList, requiredText, text } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { invalid } from "#api/validation/cause.ts";
+import { validateUnchanged } from "#api/validation/object-meta.ts";
+import { buildOpenApiDocument } from "#api-machinery/openapi/build-document.ts";
+import { applyStrategicMergePatch } from "#api-machinery/patch/strategic-merge-patch.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { cells, created, createErrors, updateErrors } from "#test/support/api/kind-under-test.ts";
 import { buildDiscovery } from "./routing/discovery.ts";
 import { servedGroups } from "./routing/served-groups.ts";
 

@@ -1,12 +1,12 @@
 /** The extension point of the API server. A capability that adds to the API exports one such value. */
 
-import type { ContainerWarnings } from "../api/effects/pod-warnings.ts";
-import type { ApiTransport, Identity } from "../api/exchange.ts";
-import type { KindRules } from "../api/kind-rules.ts";
-import type { ClusterRole } from "../api/kinds/rbac/cluster-role.ts";
-import type { ApiObject, ObjectMeta } from "../api/meta/object-meta.ts";
-import type { AnyResource, Resource } from "../api/resource.ts";
-import type { BoardStreams } from "../protocol/board-stream.ts";
+import type { ContainerWarnings } from "#api/effects/pod-warnings.ts";
+import type { ApiTransport, Identity } from "#api/exchange.ts";
+import type { KindRules } from "#api/kind-rules.ts";
+import type { ClusterRole } from "#api/kinds/rbac/cluster-role.ts";
+import type { ApiObject, ObjectMeta } from "#api/meta/object-meta.ts";
+import type { AnyResource, Resource } from "#api/resource.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import type { MutatingStep, ValidatingStep } from "./admission/admission.ts";
 import type { Feature } from "./admission/release-features.ts";
 import type { HiddenFromBoard } from "./authorization/node/board-objects.ts";

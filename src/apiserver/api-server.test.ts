@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { TestApi } from "../../test/support/apiserver/test-api.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 const maps = "/api/v1/namespaces/default/configmaps";
 const pods = "/api/v1/namespaces/default/pods";

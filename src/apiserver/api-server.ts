@@ -1,20 +1,20 @@
 /** The API server without its transport. All requests pass here, both HTTPS and in-process ones. */
 
-import { ApiError } from "../api/api-error.ts";
-import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent, Identity } from "../api/exchange.ts";
-import { withKindRules } from "../api/kind-rules.ts";
-import type { KindTable } from "../api/kind-table.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import type { AnyResource } from "../api/resource.ts";
-import { decodePath } from "../api/resource-path.ts";
-import { fieldEquals } from "../api/selectors/field-selector.ts";
-import { defaultServiceCidr } from "../api/services/service-range.ts";
-import type { Clock } from "../lib/clock.ts";
-import { KeyedMutex } from "../lib/keyed-mutex.ts";
-import type { Logger } from "../lib/logger.ts";
-import type { Random } from "../lib/random.ts";
-import type { BoardStreams } from "../protocol/board-stream.ts";
-import type { ReplicatedStore } from "../replication/ports.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent, Identity } from "#api/exchange.ts";
+import { withKindRules } from "#api/kind-rules.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { decodePath } from "#api/resource-path.ts";
+import { fieldEquals } from "#api/selectors/field-selector.ts";
+import { defaultServiceCidr } from "#api/services/service-range.ts";
+import type { Clock } from "#lib/clock.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Random } from "#lib/random.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
 import { admissionSteps } from "./admission/admission-steps.ts";
 import { checkPodEntry } from "./admission/author-security.ts";
 import { DefaultPriority } from "./admission/default-priority.ts";

@@ -2,15 +2,15 @@
  * The objects that every fleet has. The first leader creates them, and later leaders restore them if they were deleted.
  */
 
-import { ApiError } from "../api/api-error.ts";
-import type { ApiTransport } from "../api/exchange.ts";
-import { namespaceResource } from "../api/kinds/namespace.ts";
-import { serviceCidrResource } from "../api/kinds/networking/service-cidr.ts";
-import { roleResource } from "../api/kinds/rbac/role.ts";
-import { priorityClassResource } from "../api/kinds/scheduling/priority-class.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import type { AnyResource, Resource } from "../api/resource.ts";
-import { voterRolesAnnotation } from "../api/rules/voter-roles.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { serviceCidrResource } from "#api/kinds/networking/service-cidr.ts";
+import { roleResource } from "#api/kinds/rbac/role.ts";
+import { priorityClassResource } from "#api/kinds/scheduling/priority-class.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource, Resource } from "#api/resource.ts";
+import { voterRolesAnnotation } from "#api/rules/voter-roles.ts";
 import type { ApiPlugin, FirstObject, StartingFleet } from "./api-plugin.ts";
 import { ensureDefaultRoles } from "./authorization/bootstrap/ensure-default-roles.ts";
 

@@ -1,9 +1,9 @@
 /** Routes a request to the handler of its verb. */
 
-import { ApiError } from "../api/api-error.ts";
-import type { ApiReply, ApiRequest, Identity } from "../api/exchange.ts";
-import type { AnyResource } from "../api/resource.ts";
-import { unreachable } from "../lib/assert.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply, ApiRequest, Identity } from "#api/exchange.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { unreachable } from "#lib/assert.ts";
 import { describeEndingNamespace } from "./admission/warn-of-removals.ts";
 import type { WebhookAnswers } from "./admission/webhooks/admission-review.ts";
 import type { AggregatedApis } from "./aggregation/aggregated-apis.ts";

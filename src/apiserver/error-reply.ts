@@ -1,10 +1,10 @@
 /** Converts thrown errors to `Status` replies. */
-import { ApiError } from "../api/api-error.ts";
-import type { ApiStatus } from "../api/meta/status.ts";
-import { messageOf } from "../lib/errors.ts";
-import type { Logger } from "../lib/logger.ts";
-import { DiskFullError, NoLeaderError, NoMajorityError, OutcomeUnknownError } from "../replication/ports.ts";
-import { RevisionUnavailableError, SlowWatcherError } from "../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiStatus } from "#api/meta/status.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { DiskFullError, NoLeaderError, NoMajorityError, OutcomeUnknownError } from "#replication/ports.ts";
+import { RevisionUnavailableError, SlowWatcherError } from "#store/types.ts";
 import { DeadlineError } from "./storage/with-deadline.ts";
 
 export interface Refusal {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 
 const roles = "/apis/rbac.authorization.k8s.io/v1/clusterroles";
 

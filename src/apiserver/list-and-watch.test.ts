@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { TestApi } from "../../test/support/apiserver/test-api.ts";
-import { NoMajorityError } from "../replication/ports.ts";
+import { NoMajorityError } from "#replication/ports.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 const maps = "/api/v1/namespaces/default/configmaps";
 

@@ -1,12 +1,12 @@
 import { randomUUID } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { administrator } from "../../test/support/apiserver/test-api.ts";
-import { type TrioVoter, VoterTrio } from "../../test/support/replication/voter-trio.ts";
-import type { ApiRequest } from "../api/exchange.ts";
-import { apiPlugins } from "../daemon/lists/api-plugins.ts";
-import { builtInKinds } from "../daemon/lists/kinds.ts";
-import { silentLogger } from "../lib/logger.ts";
-import { seededRandom } from "../lib/random.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { apiPlugins } from "#daemon/lists/api-plugins.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { type TrioVoter, VoterTrio } from "#test/support/replication/voter-trio.ts";
 import { type ApiServer, createApiServer } from "./api-server.ts";
 import { ensureBootstrapObjects } from "./bootstrap-objects.ts";
 

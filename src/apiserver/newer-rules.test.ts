@@ -1,6 +1,6 @@
 /** Rules that earlier releases did not have, and answers that clients of today's Kubernetes expect. */
 import { beforeEach, describe, expect, it } from "vitest";
-import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 
 const core = "/api/v1/namespaces/default";
 const jobs = "/apis/batch/v1/namespaces/default/jobs";

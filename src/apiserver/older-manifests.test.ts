@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { Kubectl, kubectls } from "../../test/support/apiserver/streams/run-kubectl.ts";
-import { TestHttps } from "../../test/support/apiserver/test-https.ts";
+import { Kubectl, kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 
 const server = await TestHttps.open();
 const home = await mkdtemp(join(tmpdir(), "bramble-older-"));

@@ -1,8 +1,8 @@
 /** The causes of refusals: programs get Kubernetes' paths, and people the places in their manifest. */
 import { beforeEach, describe, expect, it } from "vitest";
-import { TestApi } from "../../test/support/apiserver/test-api.ts";
-import type { Cause } from "../api/validation/cause.ts";
-import { parseStatusCause } from "../api/validation/cause.ts";
+import type { Cause } from "#api/validation/cause.ts";
+import { parseStatusCause } from "#api/validation/cause.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 type Request = readonly [path: string, body: object];
 

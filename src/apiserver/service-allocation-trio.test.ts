@@ -1,11 +1,11 @@
 import { randomUUID } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { administrator, type Loose, type LooseReply } from "../../test/support/apiserver/test-api.ts";
-import { type TrioVoter, VoterTrio } from "../../test/support/replication/voter-trio.ts";
-import { apiPlugins } from "../daemon/lists/api-plugins.ts";
-import { builtInKinds } from "../daemon/lists/kinds.ts";
-import { silentLogger } from "../lib/logger.ts";
-import { seededRandom } from "../lib/random.ts";
+import { apiPlugins } from "#daemon/lists/api-plugins.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, type Loose, type LooseReply } from "#test/support/apiserver/test-api.ts";
+import { type TrioVoter, VoterTrio } from "#test/support/replication/voter-trio.ts";
 import { type ApiServer, createApiServer } from "./api-server.ts";
 import { ensureBootstrapObjects } from "./bootstrap-objects.ts";
 

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { type Loose, type LooseReply, TestApi } from "../../test/support/apiserver/test-api.ts";
+import { type Loose, type LooseReply, TestApi } from "#test/support/apiserver/test-api.ts";
 import { encodeObject } from "./storage/object-codec.ts";
 
 const services = "/api/v1/namespaces/default/services";

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
-import { templateHash } from "../api/rules/daemon-set/template-hash.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 
 const pods = "/api/v1/namespaces/default/pods";
 const apps = "/apis/apps/v1/namespaces/default";

@@ -1,18 +1,18 @@
 /** What a voter sends to one board, with the real API and controllers. It is counted, not timed. */
 import { afterEach, describe, expect, it } from "vitest";
-import { SmallFleet } from "../../test/support/boards/small-fleet.ts";
-import { anIngress, aRule } from "../../test/support/capabilities/ingress/contract/ingresses.ts";
-import { makeDaemonSet, makePod, makePolicy, makeService } from "../../test/support/client/objects.ts";
-import { siteLabel } from "../api/board-labels.ts";
-import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
-import { endpointSliceResource } from "../api/kinds/discovery/endpoint-slice.ts";
-import { ingressResource } from "../api/kinds/networking/ingress.ts";
-import { networkPolicyResource } from "../api/kinds/networking/network-policy.ts";
-import { nodeResource } from "../api/kinds/node.ts";
-import { podResource } from "../api/kinds/pod.ts";
-import { serviceResource } from "../api/kinds/service.ts";
-import { packPayload } from "../platform/mqtt/packed-payload.ts";
-import { sliceMessageSchema } from "../protocol/board-link.ts";
+import { siteLabel } from "#api/board-labels.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { ingressResource } from "#api/kinds/networking/ingress.ts";
+import { networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { packPayload } from "#platform/mqtt/packed-payload.ts";
+import { sliceMessageSchema } from "#protocol/board-link.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { anIngress, aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
+import { makeDaemonSet, makePod, makePolicy, makeService } from "#test/support/client/objects.ts";
 
 const web = { namespace: "default", name: "web" };
 let fleet: SmallFleet;

@@ -1,10 +1,10 @@
 import { afterEach, expect, it } from "vitest";
-import { SmallFleet } from "../../test/support/boards/small-fleet.ts";
-import { anIngress, aRule } from "../../test/support/capabilities/ingress/contract/ingresses.ts";
-import { ingressResource } from "../api/kinds/networking/ingress.ts";
-import { ingressClassResource } from "../api/kinds/networking/ingress-class.ts";
-import { secretResource } from "../api/kinds/secret.ts";
-import { serviceResource } from "../api/kinds/service.ts";
+import { ingressResource } from "#api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { anIngress, aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
 
 let fleet: SmallFleet;
 afterEach(() => fleet.stop());

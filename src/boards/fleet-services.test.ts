@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { BoardCable } from "../../test/support/boards/board-cable.ts";
-import { SmallFleet } from "../../test/support/boards/small-fleet.ts";
-import { makeDaemonSet } from "../../test/support/client/objects.ts";
-import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
-import { endpointSliceResource } from "../api/kinds/discovery/endpoint-slice.ts";
-import { nodeResource } from "../api/kinds/node.ts";
-import { serviceResource } from "../api/kinds/service.ts";
-import { isConditionTrue } from "../api/meta/condition.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { BoardCable } from "#test/support/boards/board-cable.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeDaemonSet } from "#test/support/client/objects.ts";
 
 const serviceCount = 50;
 

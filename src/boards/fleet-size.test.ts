@@ -1,10 +1,10 @@
 /** The work for one board does not grow with the fleet. It is counted, not timed. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { SmallFleet } from "../../test/support/boards/small-fleet.ts";
-import { makeNode, makePod } from "../../test/support/client/objects.ts";
-import { nodeResource } from "../api/kinds/node.ts";
-import { podResource } from "../api/kinds/pod.ts";
-import { isPodReady } from "../api/kinds/pod-state.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeNode, makePod } from "#test/support/client/objects.ts";
 import { Peers } from "./slice/peers.ts";
 
 const names = Array.from({ length: 30 }, (_, at) => `b${at + 1}`);

@@ -1,14 +1,14 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { administrator } from "../../test/support/apiserver/test-api.ts";
-import { SmallFleet } from "../../test/support/boards/small-fleet.ts";
-import { makeClaim, makeDaemonSet, makePod, makeVolume } from "../../test/support/client/objects.ts";
-import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
-import { namespaceResource } from "../api/kinds/namespace.ts";
-import { nodeResource } from "../api/kinds/node.ts";
-import { persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../api/kinds/pod.ts";
-import { isConditionTrue } from "../api/meta/condition.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeClaim, makeDaemonSet, makePod, makeVolume } from "#test/support/client/objects.ts";
 
 const set = { namespace: "default", name: "hello" };
 

@@ -1,16 +1,16 @@
 /** What a voter does for a pod on which a next version is announced. */
 import { expect, it } from "vitest";
-import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
-import { VoterSocket } from "../../test/support/boards/board-cable.ts";
-import { podSchema } from "../api/kinds/pod.ts";
-import { nextVersionAnnotation, referencesOf } from "../api/pod-references.ts";
-import { pinKeysOf } from "../capabilities/images/contract/image-pins.ts";
-import { buildReadinessCondition } from "../capabilities/rollouts/contract/next-version.ts";
-import { valueSlices } from "../capabilities/rollouts/leader/values/value-slices.ts";
-import { ApiClient } from "../client/api-client.ts";
-import { SharedInformers } from "../client/shared-informers.ts";
-import { silentLogger } from "../lib/logger.ts";
-import { seededRandom } from "../lib/random.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { nextVersionAnnotation, referencesOf } from "#api/pod-references.ts";
+import { pinKeysOf } from "#capabilities/images/contract/image-pins.ts";
+import { buildReadinessCondition } from "#capabilities/rollouts/contract/next-version.ts";
+import { valueSlices } from "#capabilities/rollouts/leader/values/value-slices.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { VoterSocket } from "#test/support/boards/board-cable.ts";
 import { planPodStatusReport } from "./reports/plan.ts";
 
 function podOf(version: string, annotations: object = {}, status: object = {}) {

@@ -4,16 +4,16 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, type MockInstance, vi } from "vitest";
-import { startTestAgent, type TestAgent } from "../../test/support/agent/start-test-agent.ts";
-import { TestMounts, TestSliceStore, testFacts } from "../../test/support/agent/test-board.ts";
-import { BoardCable } from "../../test/support/boards/board-cable.ts";
-import { SmallFleet } from "../../test/support/boards/small-fleet.ts";
-import { isUsingFiles } from "../../test/support/lib/file-work.ts";
-import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
-import { eventResource } from "../api/kinds/event.ts";
-import { podResource } from "../api/kinds/pod.ts";
-import type { ApiServer } from "../apiserver/api-server.ts";
-import { SimulatedRuntime } from "../capabilities/demo/board/simulated-runtime.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { ApiServer } from "#apiserver/api-server.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { startTestAgent, type TestAgent } from "#test/support/agent/start-test-agent.ts";
+import { TestMounts, TestSliceStore, testFacts } from "#test/support/agent/test-board.ts";
+import { BoardCable } from "#test/support/boards/board-cable.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { isUsingFiles } from "#test/support/lib/file-work.ts";
 
 const boardCount = 10;
 /** For the new template, its revision, a dry run and the DaemonSet's status. It is less than one for each pod. */

@@ -1,9 +1,9 @@
 /** The extension point through which a capability adds to the slices and replies that a voter sends to its boards. */
 
-import type { ApiClient } from "../client/api-client.ts";
-import type { Environment } from "../client/controller.ts";
-import type { SharedInformers } from "../client/shared-informers.ts";
-import type { BoardLinks } from "../protocol/board-link.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import type { Environment } from "#client/controller.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import type { BoardLinks } from "#protocol/board-link.ts";
 import type { SliceHooks } from "./slice-hooks.ts";
 
 /** Called once, before the informers run. */

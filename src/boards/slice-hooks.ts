@@ -1,10 +1,10 @@
 /** The points at which a capability changes what boards get and may report. */
-import type { Node } from "../api/kinds/node.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import type { Service } from "../api/kinds/service.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import type { AnyResource, Resource } from "../api/resource.ts";
-import type { SliceObject, UpKind } from "../protocol/board-link.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource, Resource } from "#api/resource.ts";
+import type { SliceObject, UpKind } from "#protocol/board-link.ts";
 
 /** Sends all objects of a kind to all boards, as `reduce` returns them. */
 export type ShareKind = <T extends ApiObject>(

@@ -3,21 +3,21 @@
  * are connected.
  */
 
-import { networkPolicyResource } from "../api/kinds/networking/network-policy.ts";
-import { podResource } from "../api/kinds/pod.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import type { AnyResource } from "../api/resource.ts";
-import type { ApiClient } from "../client/api-client.ts";
-import type { Environment } from "../client/controller.ts";
-import { versionNumber } from "../client/resource-version.ts";
-import type { SharedInformers } from "../client/shared-informers.ts";
-import { epochMs } from "../lib/dates.ts";
-import { messageOf } from "../lib/errors.ts";
-import { type BoardLinks, helloSchema, reportSchema, tokenRequestSchema } from "../protocol/board-link.ts";
-import { fleetQuestionSchema } from "../protocol/fleet-part.ts";
-import type { FormerVoters } from "../protocol/recovery-exchange.ts";
-import { partQuestionSchema } from "../protocol/slice-parts.ts";
-import { sentNoteSchema, type VoterNoteCarrier } from "../protocol/tunnel-notes.ts";
+import { networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import type { Environment } from "#client/controller.ts";
+import { versionNumber } from "#client/resource-version.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import { type BoardLinks, helloSchema, reportSchema, tokenRequestSchema } from "#protocol/board-link.ts";
+import { fleetQuestionSchema } from "#protocol/fleet-part.ts";
+import type { FormerVoters } from "#protocol/recovery-exchange.ts";
+import { partQuestionSchema } from "#protocol/slice-parts.ts";
+import { sentNoteSchema, type VoterNoteCarrier } from "#protocol/tunnel-notes.ts";
 import { FleetSender } from "./fleet-part/fleet-sender.ts";
 import { FleetStream } from "./fleet-part/fleet-stream.ts";
 import { feedFromInformers } from "./fleet-part/informed-stream.ts";

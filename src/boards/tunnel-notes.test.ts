@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { passTunnelNotes } from "./tunnel-notes.ts";
 
 /** The boards `a` and `b` are connected to this voter, and `far` to another one. */

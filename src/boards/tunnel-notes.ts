@@ -1,8 +1,8 @@
 /** Passes the notes that boards send each other about their tunnel, through another voter if the receiver is connected there. */
-import type { Clock } from "../lib/clock.ts";
-import { jsonAs } from "../lib/parse-json.ts";
-import type { BoardLinks } from "../protocol/board-link.ts";
-import { type PassedNote, passedNoteSchema, type VoterNoteCarrier } from "../protocol/tunnel-notes.ts";
+import type { Clock } from "#lib/clock.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { BoardLinks } from "#protocol/board-link.ts";
+import { type PassedNote, passedNoteSchema, type VoterNoteCarrier } from "#protocol/tunnel-notes.ts";
 
 const encode = (message: unknown) => new TextEncoder().encode(JSON.stringify(message));
 

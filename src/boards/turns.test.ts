@@ -1,6 +1,6 @@
 import { setImmediate as settled } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { Turns, turnMsMax, turnsMax } from "./turns.ts";
 
 it("begins requests as others end, or as these take too long", async () => {

@@ -2,8 +2,8 @@
  * Limits how many requests of boards run concurrently. In a rollout all boards send requests at once. A thousand
  * running requests survive V8's young-generation collection, which then takes a fifth of the time and much memory.
  */
-import type { Clock } from "../lib/clock.ts";
-import { Semaphore } from "../lib/semaphore.ts";
+import type { Clock } from "#lib/clock.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 
 /** The maximum number of concurrent requests. High enough for the log to batch many of them into one disk write. */
 export const turnsMax = 64;

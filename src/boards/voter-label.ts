@@ -1,10 +1,10 @@
 /** Labels the Nodes of voters with `node-role.kubernetes.io/voter` and further roles, for people and for selectors. */
-import { namespaceResource } from "../api/kinds/namespace.ts";
-import { type Node, nodeResource } from "../api/kinds/node.ts";
-import { readVoterRoleLabels, voterLabel, voterRolesNamespace } from "../api/rules/voter-roles.ts";
-import type { ApiClient } from "../client/api-client.ts";
-import { Controller, done, type Environment, type Outcome } from "../client/controller.ts";
-import type { SharedInformers } from "../client/shared-informers.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { readVoterRoleLabels, voterLabel, voterRolesNamespace } from "#api/rules/voter-roles.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { Controller, done, type Environment, type Outcome } from "#client/controller.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 import type { FleetVoter } from "./slice/reductions.ts";
 
 interface VoterLabelOptions extends Environment {

@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { brambleCommand } from "../../test/support/cli/bramble-command.ts";
-import { UsageError } from "../lib/errors.ts";
-import { findPlace } from "../platform/host/clients/administrator.ts";
-import { explainMissingKubeconfig } from "../platform/host/clients/missing-kubeconfig.ts";
+import { UsageError } from "#lib/errors.ts";
+import { findPlace } from "#platform/host/clients/administrator.ts";
+import { explainMissingKubeconfig } from "#platform/host/clients/missing-kubeconfig.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
 import type { CliActions } from "./cli-actions.ts";
 
 /** Also the root of the machine. */

@@ -1,8 +1,8 @@
 import { Command } from "commander";
 import { beforeAll, expect, it } from "vitest";
-import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
-import { ApiError } from "../api/api-error.ts";
-import { ApiClient } from "../client/api-client.ts";
+import { ApiError } from "#api/api-error.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { addBoardChoiceOptions, chooseBoards } from "./board-choice.ts";
 
 let owner: ApiClient;

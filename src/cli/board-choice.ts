@@ -1,13 +1,13 @@
 /** The one way in which commands choose boards: `--board NAME`, `--boards SELECTOR` and `--all-boards`. */
 import { type Command, Option } from "commander";
-import { type Node, nodeResource } from "../api/kinds/node.ts";
-import { type LabelRequirement, matchesRequirements } from "../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../api/selectors/parse-label-selector.ts";
-import type { ApiClient } from "../client/api-client.ts";
-import { isForbidden } from "../client/refusal.ts";
-import { formatBoardNames } from "../lib/board-names.ts";
-import { UsageError } from "../lib/errors.ts";
-import { toOneLine } from "../lib/one-line.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { type LabelRequirement, matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { isForbidden } from "#client/refusal.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { nameParser } from "./option-values.ts";
 
 /** The options as commander has read them. Names and a selector add up. */

@@ -1,10 +1,10 @@
 /** Registers the commands for this board, from founding or joining a fleet to removing the program. */
 
 import { Argument, type Command, Option } from "commander";
-import { defaultServiceCidr } from "../api/services/service-range.ts";
-import { type EngineName, engineNames, engines } from "../lib/engines.ts";
-import { UsageError } from "../lib/errors.ts";
-import { parseJoinToken } from "../lib/join-token.ts";
+import { defaultServiceCidr } from "#api/services/service-range.ts";
+import { type EngineName, engineNames, engines } from "#lib/engines.ts";
+import { UsageError } from "#lib/errors.ts";
+import { parseJoinToken } from "#lib/join-token.ts";
 import {
   type CliActions,
   type CliContext,

@@ -1,8 +1,8 @@
 /** Reads the voter's list of boards, and formats its measurements for tables. */
 import { z } from "zod";
-import { httpStatus, ignoreStatus } from "../api/send-request.ts";
-import { describeConnection } from "../protocol/telemetry/board-connection.ts";
-import { boardListPath, type ListedBoard, listedBoardSchema } from "../protocol/telemetry/board-list.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { describeConnection } from "#protocol/telemetry/board-connection.ts";
+import { boardListPath, type ListedBoard, listedBoardSchema } from "#protocol/telemetry/board-list.ts";
 import type { ObjectSession } from "./objects/object-session.ts";
 import type { ShownTable } from "./objects/table-text.ts";
 

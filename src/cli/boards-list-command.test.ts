@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../test/support/cli/bramble-command.ts";
-import { sampleMetrics, sampleStatus } from "../../test/support/dashboard/sample-messages.ts";
-import type { ApiTransport } from "../api/exchange.ts";
-import { boardListPath, type ListedBoard } from "../protocol/telemetry/board-list.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { boardListPath, type ListedBoard } from "#protocol/telemetry/board-list.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { sampleMetrics, sampleStatus } from "#test/support/dashboard/sample-messages.ts";
 
 const nowMs = Date.UTC(2026, 0, 21);
 const boards: ListedBoard[] = [

@@ -1,12 +1,12 @@
 /** `bramble boards list`: the dashboard's page of boards, with the same filters. */
-import { formatTime } from "../api/meta/time.ts";
-import { formatAge } from "../api/printing.ts";
-import { versionOfKubelet } from "../api/release-version.ts";
-import { listObjects } from "../api/requests/plain-objects.ts";
-import { matchesRequirements } from "../api/selectors/label-selector.ts";
-import { formatBoardNames } from "../lib/board-names.ts";
-import { UsageError } from "../lib/errors.ts";
-import { isSignalWeak } from "../protocol/telemetry/board-connection.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { formatAge } from "#api/printing.ts";
+import { versionOfKubelet } from "#api/release-version.ts";
+import { listObjects } from "#api/requests/plain-objects.ts";
+import { matchesRequirements } from "#api/selectors/label-selector.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { isSignalWeak } from "#protocol/telemetry/board-connection.ts";
 import {
   type BoardMark,
   boardMarks,
@@ -14,9 +14,9 @@ import {
   type ListedBoard,
   listMarks,
   listOwnLabels,
-} from "../protocol/telemetry/board-list.ts";
-import { sortNotableFirst } from "../protocol/telemetry/board-versions.ts";
-import { createBoardSearch } from "../protocol/telemetry/search-boards.ts";
+} from "#protocol/telemetry/board-list.ts";
+import { sortNotableFirst } from "#protocol/telemetry/board-versions.ts";
+import { createBoardSearch } from "#protocol/telemetry/search-boards.ts";
 import { type BoardChoice, compareBoardNames, parseBoardSelector } from "./board-choice.ts";
 import { formatLink, formatTemperature, formatUsedShare, readBoardList } from "./board-measurements.ts";
 import { getObjects } from "./objects/get-command.ts";

@@ -1,7 +1,7 @@
 /** Registers `bramble boards list`. */
 
 import type { Command } from "commander";
-import type { BoardMark } from "../protocol/telemetry/board-list.ts";
+import type { BoardMark } from "#protocol/telemetry/board-list.ts";
 import { addBoardChoiceOptions } from "./board-choice.ts";
 import type { BoardsListFlags } from "./boards-list-command.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";

@@ -2,13 +2,13 @@
 
 import { parseDocument } from "yaml";
 import { z } from "zod";
-import { findBoardLabelProblem } from "../api/board-labels.ts";
-import type { UnquotedValue } from "../api-machinery/yaml/unquoted-values.ts";
-import { isSsid, sshKeyPattern } from "../lib/host-settings.ts";
-import { parseJoinToken } from "../lib/join-token.ts";
-import { textOfBytes } from "../lib/text-of-bytes.ts";
-import { laptopRequestSchema } from "../protocol/first-sign-in.ts";
-import { nodeNamePattern } from "../protocol/join-exchange.ts";
+import { findBoardLabelProblem } from "#api/board-labels.ts";
+import type { UnquotedValue } from "#api-machinery/yaml/unquoted-values.ts";
+import { isSsid, sshKeyPattern } from "#lib/host-settings.ts";
+import { parseJoinToken } from "#lib/join-token.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
+import { laptopRequestSchema } from "#protocol/first-sign-in.ts";
+import { nodeNamePattern } from "#protocol/join-exchange.ts";
 import { parseServer } from "./option-values.ts";
 import { proxyUrlParser } from "./proxy-options.ts";
 import { type ReadSettings, readSettings, schemaFromParser } from "./settings-file.ts";

@@ -3,17 +3,17 @@
  * without a board.
  */
 
-import type { ApiTransport } from "../api/exchange.ts";
-import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
-import type { DoctorReport } from "../doctor/finding.ts";
-import type { EngineName } from "../lib/engines.ts";
-import type { JoinToken } from "../lib/join-token.ts";
-import type { HealthRow } from "../lib/parts/fault.ts";
-import type { Random } from "../lib/random.ts";
-import type { LaptopRequest } from "../protocol/first-sign-in.ts";
-import type { RecoveryPlan } from "../protocol/recovery-exchange.ts";
-import type { Loss } from "../protocol/telemetry/data-losses.ts";
-import type { Overview } from "../protocol/telemetry/overview.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import type { UpkeepSettings } from "#api/rules/node-pressure/upkeep-settings.ts";
+import type { DoctorReport } from "#doctor/finding.ts";
+import type { EngineName } from "#lib/engines.ts";
+import type { JoinToken } from "#lib/join-token.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
+import type { Random } from "#lib/random.ts";
+import type { LaptopRequest } from "#protocol/first-sign-in.ts";
+import type { RecoveryPlan } from "#protocol/recovery-exchange.ts";
+import type { Loss } from "#protocol/telemetry/data-losses.ts";
+import type { Overview } from "#protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
 
 export interface BoardPorts {

@@ -4,8 +4,8 @@
  */
 
 import type { Command, Option } from "commander";
-import type { ApiPlace } from "../api/api-path.ts";
-import type { Overview } from "../protocol/telemetry/overview.ts";
+import type { ApiPlace } from "#api/api-path.ts";
+import type { Overview } from "#protocol/telemetry/overview.ts";
 import type { CliActions, CliContext, FleetConnection } from "./cli-actions.ts";
 import type { ApplicationCommands } from "./objects/application-words.ts";
 import type { ApplyStep, InputFormat, ReadKustomization } from "./objects/input-format.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { brambleCommand } from "../../test/support/cli/bramble-command.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "bramble-config-"));
 afterAll(() => rmSync(directory, { recursive: true }));

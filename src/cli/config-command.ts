@@ -2,8 +2,8 @@
 import * as fs from "node:fs";
 import { resolve } from "node:path";
 import { Command } from "commander";
-import { readUserFile } from "../lib/read-user-file.ts";
-import { textOfBytes } from "../lib/text-of-bytes.ts";
+import { readUserFile } from "#lib/read-user-file.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import { bootFileSchema, readBootFile } from "./boot-file.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
 import { defaultConfigurationPath } from "./configuration-file.ts";

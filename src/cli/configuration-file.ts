@@ -1,9 +1,9 @@
 /** Finds the configuration file of `bramble run`. */
 import * as fs from "node:fs";
 import type { Command } from "commander";
-import { hasErrorCode, messageOf, UsageError } from "../lib/errors.ts";
-import { readUserFile } from "../lib/read-user-file.ts";
-import { decodeLeniently } from "../lib/text-of-bytes.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
+import { readUserFile } from "#lib/read-user-file.ts";
+import { decodeLeniently } from "#lib/text-of-bytes.ts";
 import type { Configuration } from "./configuration.ts";
 import type { ReadSettings } from "./settings-file.ts";
 

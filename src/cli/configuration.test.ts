@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { brambleCommand, programOfBramble } from "../../test/support/cli/bramble-command.ts";
+import { brambleCommand, programOfBramble } from "#test/support/cli/bramble-command.ts";
 import type { RunOptions } from "./cli-actions.ts";
 import { configurationSchema, parseConfiguration } from "./configuration.ts";
 

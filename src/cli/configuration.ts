@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { parseEndpoint } from "../lib/endpoint.ts";
+import { parseEndpoint } from "#lib/endpoint.ts";
 import { auditLevels, logLevels, remoteAccessChoices } from "./cli-actions.ts";
 import { durationParser, intervalParser, revisionsMax, revisionsMin, webUrlParser } from "./option-values.ts";
 import { proxyExceptionsParser, proxyUrlParser } from "./proxy-options.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../test/support/cli/bramble-command.ts";
-import { redeemLink } from "../apiserver/dashboard/redeem-link.ts";
+import { redeemLink } from "#apiserver/dashboard/redeem-link.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 const fleet = await TestApi.open();
 const connect = async () => connectionTo(fleet.api.asTransport(administrator));

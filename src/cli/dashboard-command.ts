@@ -1,11 +1,11 @@
 import { renderUnicodeCompact } from "uqr";
 import { z } from "zod";
-import type { ApiTransport } from "../api/exchange.ts";
-import { collectionPath } from "../api/resource-path.ts";
-import { createSender, successBody } from "../client/reply.ts";
-import { UsageError } from "../lib/errors.ts";
-import { createSignIn, deleteSignInRecord, linkMinutes, listSignInRecords } from "../protocol/access/sign-in-links.ts";
-import { dashboardAccount, deviceSecretType } from "../protocol/dashboard-sign-in.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { collectionPath } from "#api/resource-path.ts";
+import { createSender, successBody } from "#client/reply.ts";
+import { UsageError } from "#lib/errors.ts";
+import { createSignIn, deleteSignInRecord, linkMinutes, listSignInRecords } from "#protocol/access/sign-in-links.ts";
+import { dashboardAccount, deviceSecretType } from "#protocol/dashboard-sign-in.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 

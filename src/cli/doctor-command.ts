@@ -1,9 +1,9 @@
 /** `bramble doctor`: checks a board, or with `--fleet` the whole fleet, and prints the findings. */
 import { type Command, Option } from "commander";
 import { stringify } from "yaml";
-import { defaultServiceCidr } from "../api/services/service-range.ts";
-import { type DoctorReport, type Finding, type Severity, withoutNotes } from "../doctor/finding.ts";
-import { UsageError } from "../lib/errors.ts";
+import { defaultServiceCidr } from "#api/services/service-range.ts";
+import { type DoctorReport, type Finding, type Severity, withoutNotes } from "#doctor/finding.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type AdministratorFiles, type CliActions, type CliContext, defaultPodCidr } from "./cli-actions.ts";
 import { ExitCode } from "./objects/exit-code.ts";
 import { durationParser, parsePodCidr, parseServiceCidr } from "./option-values.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { brambleCommand, connectionTo } from "../../test/support/cli/bramble-command.ts";
-import type { ApiTransport } from "../api/exchange.ts";
-import type { EncryptionStatus } from "../protocol/operations-exchange.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import type { EncryptionStatus } from "#protocol/operations-exchange.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 const voters = [
   { id: "b1.0000000a", node: "b1", tookOver: "8822e7f7" },

@@ -1,11 +1,11 @@
 /** `bramble encryption`: shows and rotates the key that encrypts the fleet's secrets. */
-import { successBody } from "../client/reply.ts";
+import { successBody } from "#client/reply.ts";
 import {
   encryptionPath,
   encryptionStatusSchema,
   rotateKeyPath,
   rotationSchema,
-} from "../protocol/operations-exchange.ts";
+} from "#protocol/operations-exchange.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 

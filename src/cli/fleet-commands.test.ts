@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { brambleCommand, connectionTo } from "../../test/support/cli/bramble-command.ts";
-import { ApiError } from "../api/api-error.ts";
-import type { ApiReply, ApiRequest, ApiTransport } from "../api/exchange.ts";
-import type { FleetVoters, VoterStatus } from "../protocol/operations-exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply, ApiRequest, ApiTransport } from "#api/exchange.ts";
+import type { FleetVoters, VoterStatus } from "#protocol/operations-exchange.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import type { CliActions, RestoreOptions, SnapshotSummary } from "./cli-actions.ts";
 
 /** Voters as they answer about themselves: `b1` and `b2` at their own addresses, one of them leading. */

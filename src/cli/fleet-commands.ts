@@ -1,8 +1,8 @@
 /** Registers the commands for the fleet's tokens, voters, boards, keys, snapshots and user access. */
 
 import { type Command, Option } from "commander";
-import { lifetimes } from "../lib/lifetimes.ts";
-import { resetKeepingData } from "../lib/reset-advice.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
 import { addBoardsListCommand } from "./boards-list-options.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
 import type { CliExtension } from "./command-set.ts";

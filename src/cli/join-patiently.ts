@@ -1,6 +1,6 @@
 /** Repeats the join of a board that waits for approval. */
-import { backoffMs } from "../lib/backoff.ts";
-import { ApprovalPending } from "../lib/errors.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import { ApprovalPending } from "#lib/errors.ts";
 import type { CliContext, NewBoard } from "./cli-actions.ts";
 
 export const approvalRetries = { delayMsMin: 2_000, delayMsMax: 30_000 };

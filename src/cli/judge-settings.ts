@@ -1,7 +1,7 @@
 /** Validates the settings of `bramble run` beyond the syntax of single values. `config check` uses the same rules. */
-import { quantityValue } from "../api/meta/quantity.ts";
-import { defaultUpkeep, type EvictionSignal, evictionSignals } from "../api/rules/node-pressure/upkeep-settings.ts";
-import { defaultPorts } from "../api/services/kept-ports.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import { defaultUpkeep, type EvictionSignal, evictionSignals } from "#api/rules/node-pressure/upkeep-settings.ts";
+import { defaultPorts } from "#api/services/kept-ports.ts";
 import type { SettingsFacts } from "./cli-actions.ts";
 import type { RunSettings } from "./run-options.ts";
 import { findPortCollision } from "./shared-options.ts";

@@ -1,4 +1,4 @@
-import { toShellWord } from "../lib/quote-for-shell.ts";
+import { toShellWord } from "#lib/quote-for-shell.ts";
 
 /** The command that makes a shell use this kubeconfig. */
 export function kubeconfigLine(path: string): string {

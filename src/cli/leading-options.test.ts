@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { brambleCommand } from "../../test/support/cli/bramble-command.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
 
 it.each([
   ["--kubeconfig f get pods", { kubeconfig: "f" }],

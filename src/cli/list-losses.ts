@@ -1,13 +1,13 @@
 /** Shows the data that exists only on a board, before a command erases it or removes the board. */
 
-import { ApiError } from "../api/api-error.ts";
-import { isSystemLabel } from "../api/board-labels.ts";
-import { nodeResource } from "../api/kinds/node.ts";
-import { ApiClient } from "../client/api-client.ts";
-import { successBody } from "../client/reply.ts";
-import { messageOf } from "../lib/errors.ts";
-import { type Loss, listLosses } from "../protocol/telemetry/data-losses.ts";
-import { overviewPath, overviewSchema } from "../protocol/telemetry/overview.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isSystemLabel } from "#api/board-labels.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { successBody } from "#client/reply.ts";
+import { messageOf } from "#lib/errors.ts";
+import { type Loss, listLosses } from "#protocol/telemetry/data-losses.ts";
+import { overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import type { CliActions, CliContext, FleetConnection, ResetOptions } from "./cli-actions.ts";
 import { explainMissingRoot } from "./needs-root.ts";
 import { textTable } from "./output.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { brambleCommand, connectionTo } from "../../test/support/cli/bramble-command.ts";
-import type { ApiRequest, ApiTransport } from "../api/exchange.ts";
+import type { ApiRequest, ApiTransport } from "#api/exchange.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import type { MeshPeerStatus } from "./cli-actions.ts";
 
 const peers: readonly MeshPeerStatus[] = [

@@ -1,13 +1,13 @@
 /** `bramble mesh`: the encrypted connections between boards. */
 import type { Command } from "commander";
 import { z } from "zod";
-import type { ApiTransport } from "../api/exchange.ts";
-import { publicKeyAnnotation } from "../api/mesh-annotations.ts";
-import { formatAge } from "../api/printing.ts";
-import { successBody } from "../client/reply.ts";
-import { UsageError } from "../lib/errors.ts";
-import { describeRow } from "../lib/parts/fault.ts";
-import { poll } from "../lib/poll.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import { formatAge } from "#api/printing.ts";
+import { successBody } from "#client/reply.ts";
+import { UsageError } from "#lib/errors.ts";
+import { describeRow } from "#lib/parts/fault.ts";
+import { poll } from "#lib/poll.ts";
 import type { AdministratorFiles, CliActions, CliContext, MeshPeerStatus } from "./cli-actions.ts";
 import { formatOption, type OutputFormat, textTable } from "./output.ts";
 import { addConnectionOptions, dataDirOption } from "./shared-options.ts";

@@ -1,8 +1,8 @@
 /** Error messages for unknown and incomplete commands, with a suggestion where there is one. */
 import type { Command } from "commander";
-import { UsageError } from "../lib/errors.ts";
-import { nearestWord } from "../lib/nearest-word.ts";
-import { ownValue } from "../lib/own-value.ts";
+import { UsageError } from "#lib/errors.ts";
+import { nearestWord } from "#lib/nearest-word.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 /** These commands change the board itself, so they are never suggested for a typing mistake. */
 const neverProposed = ["init", "join", "reset", "uninstall", "first-boot", "run"];

@@ -1,5 +1,5 @@
 /** Words the failure of a command that an ordinary user has run on a board. */
-import { UsageError } from "../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 /** The folders of a board that only root may use. */
 const rootsFolders = /^\/(?:var\/lib|etc|run)\/bramble\b|^\/boot\//;

@@ -1,11 +1,11 @@
 /** Parsers for option values. Each throws a `UsageError` that names the option and the accepted form. */
 
-import { findBoardLabelProblem } from "../api/board-labels.ts";
-import { parseDurationMs } from "../lib/duration-text.ts";
-import { UsageError } from "../lib/errors.ts";
-import { overlaps, parseAddress, parsePrefix } from "../lib/ipv4.ts";
-import { voterIdPattern } from "../lib/voter-id.ts";
-import { nodeNamePattern } from "../protocol/join-exchange.ts";
+import { findBoardLabelProblem } from "#api/board-labels.ts";
+import { parseDurationMs } from "#lib/duration-text.ts";
+import { UsageError } from "#lib/errors.ts";
+import { overlaps, parseAddress, parsePrefix } from "#lib/ipv4.ts";
+import { voterIdPattern } from "#lib/voter-id.ts";
+import { nodeNamePattern } from "#protocol/join-exchange.ts";
 import { type LogLevel, logLevels } from "./cli-actions.ts";
 
 const defaultApiPort = 6443;

@@ -1,8 +1,8 @@
 /** The two output formats of commands: text for people, and JSON for programs. */
 
 import { Option } from "commander";
-import { UsageError } from "../lib/errors.ts";
-import { toOneLine } from "../lib/one-line.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 
 const outputFormats = ["text", "json"] as const;
 export type OutputFormat = (typeof outputFormats)[number];

@@ -1,7 +1,7 @@
 /** Shows progress on standard error: one redrawn line on a terminal, or an occasional line in a file. */
 
-import { byteText } from "../lib/byte-text.ts";
-import { toOneLine } from "../lib/one-line.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { CliContext } from "./cli-actions.ts";
 
 const barColumns = 20;

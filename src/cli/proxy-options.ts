@@ -1,7 +1,7 @@
 /** Parsers for the settings of the HTTP proxy. Their messages never repeat a value, which may hold a password. */
-import { UsageError } from "../lib/errors.ts";
-import { parseNetwork } from "../lib/ipv4.ts";
-import { percentDecode } from "../lib/percent-decode.ts";
+import { UsageError } from "#lib/errors.ts";
+import { parseNetwork } from "#lib/ipv4.ts";
+import { percentDecode } from "#lib/percent-decode.ts";
 
 /** Returns the address with its scheme and port, because git, Go and Node assume different ports. */
 export function proxyUrlParser(option: string): (text: string) => string {

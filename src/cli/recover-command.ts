@@ -1,8 +1,8 @@
 /** `bramble voters recover`: after a lost majority, makes the voter on this machine the fleet's only one. */
-import { shortDuration } from "../api/printing.ts";
-import { UsageError } from "../lib/errors.ts";
-import { poll } from "../lib/poll.ts";
-import type { RecoveryPlan } from "../protocol/recovery-exchange.ts";
+import { shortDuration } from "#api/printing.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
+import type { RecoveryPlan } from "#protocol/recovery-exchange.ts";
 import type { CliContext, SurvivingVoter } from "./cli-actions.ts";
 
 const askEveryMs = 500;

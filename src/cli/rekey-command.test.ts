@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { brambleCommand, connectionTo } from "../../test/support/cli/bramble-command.ts";
-import type { ApiTransport } from "../api/exchange.ts";
-import { rekeyCheckPath } from "../protocol/rekey-exchange.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { rekeyCheckPath } from "#protocol/rekey-exchange.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 const check = { boards: [{ node: "b1", isAway: false }] };
 const answer = { caPem: "CA", certificatePem: "certificate", keyPem: "key" };

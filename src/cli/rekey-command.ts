@@ -1,10 +1,10 @@
 /** `bramble rekey`: gives a running fleet a new CA, and new keys for tokens and Secrets. */
-import { ApiError } from "../api/api-error.ts";
-import type { ApiTransport } from "../api/exchange.ts";
-import { successBody } from "../client/reply.ts";
-import { messageOf, UsageError } from "../lib/errors.ts";
-import { retry } from "../lib/poll.ts";
-import { rotateKeyPath } from "../protocol/operations-exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { successBody } from "#client/reply.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { retry } from "#lib/poll.ts";
+import { rotateKeyPath } from "#protocol/operations-exchange.ts";
 import {
   type RekeyAnswer,
   type RekeyCheck,
@@ -12,7 +12,7 @@ import {
   rekeyCheckPath,
   rekeyCheckSchema,
   rekeyPath,
-} from "../protocol/rekey-exchange.ts";
+} from "#protocol/rekey-exchange.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
 import type { CommandSet } from "./command-set.ts";
 import { addConnectionOptions } from "./shared-options.ts";

@@ -1,5 +1,5 @@
 import { expect, it, vi } from "vitest";
-import { brambleCommand } from "../../test/support/cli/bramble-command.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
 
 const losses = [{ subject: "Retained volume of shop/old", lost: "everything" }];
 const findLosses = async () => ({ losses, hasFleetAnswered: true });

@@ -1,6 +1,6 @@
 /** Registers `reset`, `leave` and `uninstall`, which end a board's membership and may erase its data. */
 import type { Command } from "commander";
-import { UsageError } from "../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
 import type { CommandStep } from "./command-set.ts";
 import { applyConfiguration, defaultConfigurationPath, readConfigurationFile } from "./configuration-file.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from "vitest";
-import { brambleCommand, connectionTo, programOfBramble } from "../../test/support/cli/bramble-command.ts";
-import type { ApiReply, ApiRequest, ApiTransport } from "../api/exchange.ts";
-import type { DoctorReport } from "../doctor/finding.ts";
-import { UsageError } from "../lib/errors.ts";
-import { parseJoinToken } from "../lib/join-token.ts";
+import type { ApiReply, ApiRequest, ApiTransport } from "#api/exchange.ts";
+import type { DoctorReport } from "#doctor/finding.ts";
+import { UsageError } from "#lib/errors.ts";
+import { parseJoinToken } from "#lib/join-token.ts";
+import { brambleCommand, connectionTo, programOfBramble } from "#test/support/cli/bramble-command.ts";
 import type { AdministratorFiles, CliActions, InitOptions, JoinOptions } from "./cli-actions.ts";
 
 const caSha256 = "0f".repeat(32);

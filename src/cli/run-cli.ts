@@ -1,6 +1,6 @@
 import { CommanderError } from "commander";
-import { messageOf } from "../lib/errors.ts";
-import { ownValue } from "../lib/own-value.ts";
+import { messageOf } from "#lib/errors.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { CliActions } from "./cli-actions.ts";
 import type { CommandLists } from "./command-set.ts";
 import { type ProcessContext, withEscapedOutput } from "./escape-output.ts";

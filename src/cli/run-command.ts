@@ -2,9 +2,9 @@
 
 import { rename, writeFile } from "node:fs/promises";
 import { Command } from "commander";
-import { diskRemedy, withDiskRemedy } from "../lib/disk-faults.ts";
-import { parseEndpoint } from "../lib/endpoint.ts";
-import { UsageError } from "../lib/errors.ts";
+import { diskRemedy, withDiskRemedy } from "#lib/disk-faults.ts";
+import { parseEndpoint } from "#lib/endpoint.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { CliActions, CliContext, RunOptions } from "./cli-actions.ts";
 import { defaultConfigurationPath, trialPathsOf } from "./configuration-file.ts";
 import { ingressPortsOf } from "./judge-settings.ts";

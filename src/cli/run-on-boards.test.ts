@@ -1,8 +1,8 @@
 /** `bramble exec` and `bramble ssh` on a group of boards. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it, vi } from "vitest";
-import { KioskFleet } from "../../test/support/cli/kiosk-fleet.ts";
-import { ApiError } from "../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
+import { KioskFleet } from "#test/support/cli/kiosk-fleet.ts";
 import type { CliActions } from "./cli-actions.ts";
 
 const exec: CliActions["exec"] = async (_, { pod, output }) => {

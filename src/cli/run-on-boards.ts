@@ -1,9 +1,9 @@
 /** Runs one command on each of several boards, for `bramble exec` and `bramble ssh`. */
 import { type Command, InvalidArgumentError } from "commander";
-import { messageOf } from "../lib/errors.ts";
-import { inParallel } from "../lib/in-parallel.ts";
-import { LineSplitter } from "../lib/line-splitter.ts";
-import { toOneLine } from "../lib/one-line.ts";
+import { messageOf } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { LineSplitter } from "#lib/line-splitter.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { addBoardChoiceOptions, type BoardChoice, formatChosenBoards } from "./board-choice.ts";
 import type { CliContext, CommandOutput } from "./cli-actions.ts";
 import { BoardColumn } from "./objects/board-column.ts";

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { brambleCommand } from "../../test/support/cli/bramble-command.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
 import { readBootFile } from "./boot-file.ts";
 import { configurationSchema } from "./configuration.ts";
 import { readManifests } from "./objects/manifests.ts";

@@ -4,13 +4,13 @@
  */
 import { isMap, isSeq, type Node, type Scalar, visit } from "yaml";
 import { z } from "zod";
-import { elementSchema, fieldSchema, fieldsOf, type Unwrapped, unwrap } from "../api/meta/schema-walk.ts";
-import { findUnquotedValues, type UnquotedValue } from "../api-machinery/yaml/unquoted-values.ts";
-import { parseYaml, type YamlDocument } from "../api-machinery/yaml/yaml-document.ts";
-import { settingsValue } from "../api-machinery/yaml/yaml-value.ts";
-import { messageOf } from "../lib/errors.ts";
-import { nearestWord } from "../lib/nearest-word.ts";
-import { textOfBytes, UnreadableTextError } from "../lib/text-of-bytes.ts";
+import { elementSchema, fieldSchema, fieldsOf, type Unwrapped, unwrap } from "#api/meta/schema-walk.ts";
+import { findUnquotedValues, type UnquotedValue } from "#api-machinery/yaml/unquoted-values.ts";
+import { parseYaml, type YamlDocument } from "#api-machinery/yaml/yaml-document.ts";
+import { settingsValue } from "#api-machinery/yaml/yaml-value.ts";
+import { messageOf } from "#lib/errors.ts";
+import { nearestWord } from "#lib/nearest-word.ts";
+import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 
 export interface SettingsMistake {
   readonly line: number;

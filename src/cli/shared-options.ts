@@ -1,8 +1,8 @@
 /** Options that several commands have, and the values made from them. */
 
 import { type Command, Option } from "commander";
-import { defaultPorts } from "../api/services/kept-ports.ts";
-import { UsageError } from "../lib/errors.ts";
+import { defaultPorts } from "#api/services/kept-ports.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { BoardPorts, CliContext } from "./cli-actions.ts";
 import { nameParser, parseBoardAddress, portParser } from "./option-values.ts";
 

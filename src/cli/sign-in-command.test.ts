@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { brambleCommand, connectionTo } from "../../test/support/cli/bramble-command.ts";
-import type { ApiTransport } from "../api/exchange.ts";
-import type { SignInReport } from "../protocol/operations-exchange.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import type { SignInReport } from "#protocol/operations-exchange.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 function bramble(line: string, report: SignInReport) {
   const api: ApiTransport = {

@@ -1,7 +1,7 @@
 /** `bramble sign-in`: checks the OpenID Connect providers that people sign in with. */
-import { successBody } from "../client/reply.ts";
-import { UsageError } from "../lib/errors.ts";
-import { signInPath, signInReportSchema } from "../protocol/operations-exchange.ts";
+import { successBody } from "#client/reply.ts";
+import { UsageError } from "#lib/errors.ts";
+import { signInPath, signInReportSchema } from "#protocol/operations-exchange.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 

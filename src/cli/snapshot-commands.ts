@@ -1,7 +1,7 @@
 /** `bramble snapshot`: saves the fleet's state to a file, inspects such a file, and restores a fleet from it. */
 
-import { formatMegabytes } from "../lib/byte-text.ts";
-import { resetKeepingData } from "../lib/reset-advice.ts";
+import { formatMegabytes } from "#lib/byte-text.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
 import type { AdministratorFiles, CliActions, CliContext, RestoreOptions, SnapshotSummary } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { expect, it } from "vitest";
-import { programOfBramble, standaloneProgramOf } from "../../test/support/cli/bramble-command.ts";
+import { programOfBramble, standaloneProgramOf } from "#test/support/cli/bramble-command.ts";
 import { findCommandWord } from "./leading-options.ts";
 
 function outline(command: Command): unknown {

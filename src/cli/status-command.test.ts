@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { brambleCommand, connectionTo } from "../../test/support/cli/bramble-command.ts";
-import { UsageError } from "../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import type { OwnNode, UninstallOptions } from "./cli-actions.ts";
 
 const own: OwnNode = { fleet: "home", node: "b1", voter: true, server: "10.99.0.1:6443", ready: true, reason: "" };

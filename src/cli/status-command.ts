@@ -3,15 +3,15 @@
  * reflects only this board, for scripts that wait for it. With a kubeconfig, only the applications are shown.
  */
 
-import { createSiblingTest, createWordLookup, nameWorkload } from "../api/rules/applications/application-name.ts";
-import { successBody } from "../client/reply.ts";
-import { messageOf, UsageError } from "../lib/errors.ts";
-import { toOneLine } from "../lib/one-line.ts";
-import type { HealthRow } from "../lib/parts/fault.ts";
-import { poll } from "../lib/poll.ts";
-import { describeVersions } from "../protocol/telemetry/describe-versions.ts";
-import { type Overview, overviewOfNamespace, overviewPath, overviewSchema } from "../protocol/telemetry/overview.ts";
-import { verdictText } from "../protocol/telemetry/verdict.ts";
+import { createSiblingTest, createWordLookup, nameWorkload } from "#api/rules/applications/application-name.ts";
+import { successBody } from "#client/reply.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
+import { poll } from "#lib/poll.ts";
+import { describeVersions } from "#protocol/telemetry/describe-versions.ts";
+import { type Overview, overviewOfNamespace, overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
+import { verdictText } from "#protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
 import type { CliExtension } from "./command-set.ts";
 import { type PlaceFlags, sessionOpener } from "./objects/object-options.ts";

@@ -1,6 +1,6 @@
 /** Registers the commands of `bramble telemetry`. */
 import type { Command } from "commander";
-import { defaultTelemetryPort } from "../protocol/join-exchange.ts";
+import { defaultTelemetryPort } from "#protocol/join-exchange.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
 import { nameParser, portParser } from "./option-values.ts";
 import { addConnectionOptions } from "./shared-options.ts";

@@ -1,11 +1,11 @@
 /** `bramble telemetry`: grants and revokes read access to the public topics. */
 
-import { ApiClient } from "../client/api-client.ts";
-import { createSender } from "../client/reply.ts";
-import { hostOf } from "../lib/endpoint.ts";
-import { endedGrantNote, listGrants, revokeGrant, telemetryGrants } from "../protocol/access/account-grants.ts";
-import type { HeldRole } from "../protocol/access/bindings.ts";
-import { telemetryRoot } from "../protocol/telemetry/topics.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { createSender } from "#client/reply.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { endedGrantNote, listGrants, revokeGrant, telemetryGrants } from "#protocol/access/account-grants.ts";
+import type { HeldRole } from "#protocol/access/bindings.ts";
+import { telemetryRoot } from "#protocol/telemetry/topics.ts";
 import { createGrant } from "./access/create-grant.ts";
 import { readFleetCa } from "./access/read-fleet-ca.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";

@@ -1,18 +1,18 @@
 /** `bramble token`: the tokens with which boards join, stored as Secrets in the fleet. */
 
-import { tokenNamespace, tokenSecret } from "../api/board-token.ts";
-import { nodeResource } from "../api/kinds/node.ts";
-import { serverNamesAnnotation } from "../api/mesh-annotations.ts";
-import { collectionPath } from "../api/resource-path.ts";
-import { voterLabel } from "../api/rules/voter-roles.ts";
-import { ApiClient } from "../client/api-client.ts";
-import { createSender, successBody } from "../client/reply.ts";
-import { hostOf, parseEndpoint, portOf } from "../lib/endpoint.ts";
-import { UsageError } from "../lib/errors.ts";
-import { parseAddress } from "../lib/ipv4.ts";
-import { formatJoinToken, newTokenCredential } from "../lib/join-token.ts";
-import { fetchTokens, removeToken } from "../protocol/access/join-tokens.ts";
-import { waitingListPath } from "../protocol/waiting-boards.ts";
+import { tokenNamespace, tokenSecret } from "#api/board-token.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { serverNamesAnnotation } from "#api/mesh-annotations.ts";
+import { collectionPath } from "#api/resource-path.ts";
+import { voterLabel } from "#api/rules/voter-roles.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { createSender, successBody } from "#client/reply.ts";
+import { hostOf, parseEndpoint, portOf } from "#lib/endpoint.ts";
+import { UsageError } from "#lib/errors.ts";
+import { parseAddress } from "#lib/ipv4.ts";
+import { formatJoinToken, newTokenCredential } from "#lib/join-token.ts";
+import { fetchTokens, removeToken } from "#protocol/access/join-tokens.ts";
+import { waitingListPath } from "#protocol/waiting-boards.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { readEncrypted } from "../../test/support/sops-files.ts";
+import { readEncrypted } from "#test/support/sops-files.ts";
 import { readConfigurationFile } from "./configuration-file.ts";
 import { buildSecret } from "./objects/create/data-objects.ts";
 import { readManifests } from "./objects/manifests.ts";

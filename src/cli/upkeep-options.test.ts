@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { brambleCommand } from "../../test/support/cli/bramble-command.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
 
 it.each([
   ["--eviction-hard memory<1Gi", /"memory" is not a signal: use one of memory\.available, /],

@@ -1,14 +1,14 @@
 /** The options of `bramble run` that keep memory and disk space free. They are named after a kubelet's. */
 import { type Command, Option } from "commander";
-import { parseQuantity, quantityValue } from "../api/meta/quantity.ts";
+import { parseQuantity, quantityValue } from "#api/meta/quantity.ts";
 import {
   defaultUpkeep,
   evictionSignals,
   parseEvictionThresholds,
   parseReserved,
   type UpkeepSettings,
-} from "../api/rules/node-pressure/upkeep-settings.ts";
-import { messageOf, UsageError } from "../lib/errors.ts";
+} from "#api/rules/node-pressure/upkeep-settings.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { durationParser } from "./option-values.ts";
 
 export interface UpkeepFlags {

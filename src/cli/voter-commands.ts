@@ -1,11 +1,11 @@
 /** `bramble voters`: lists the voters, and changes them one at a time. */
 
-import { ApiError } from "../api/api-error.ts";
-import type { ApiTransport } from "../api/exchange.ts";
-import { successBody } from "../client/reply.ts";
-import { messageOf, UsageError } from "../lib/errors.ts";
-import { poll } from "../lib/poll.ts";
-import { resetKeepingData } from "../lib/reset-advice.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { successBody } from "#client/reply.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
 import {
   type FleetVoters,
   fleetVotersSchema,
@@ -15,8 +15,8 @@ import {
   transferPath,
   type VoterStatus,
   votersPath,
-} from "../protocol/operations-exchange.ts";
-import { chooseSuccessor, explainEvenVoterCount } from "../protocol/voter-removal.ts";
+} from "#protocol/operations-exchange.ts";
+import { chooseSuccessor, explainEvenVoterCount } from "#protocol/voter-removal.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { type OutputFormat, textTable } from "./output.ts";
 

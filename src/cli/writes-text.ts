@@ -1,9 +1,9 @@
 /** Boards' writes to their disks, as `bramble status` and `bramble describe board` show them. */
-import { shortDuration } from "../api/printing.ts";
-import { byteText } from "../lib/byte-text.ts";
-import { toOneLine } from "../lib/one-line.ts";
-import type { DiskWrites } from "../protocol/telemetry/node-telemetry.ts";
-import type { Overview } from "../protocol/telemetry/overview.ts";
+import { shortDuration } from "#api/printing.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { DiskWrites } from "#protocol/telemetry/node-telemetry.ts";
+import type { Overview } from "#protocol/telemetry/overview.ts";
 import { textTable } from "./output.ts";
 
 const boardsMax = 5;

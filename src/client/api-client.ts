@@ -1,15 +1,15 @@
 /** Typed requests to an API server over any transport. A refused request throws `ApiError`. */
-import { ApiError } from "../api/api-error.ts";
-import type { ApiTransport, ChooseBoard, EventOutcome } from "../api/exchange.ts";
-import { movedFromAnnotation } from "../api/kinds/binding.ts";
-import type { Event } from "../api/kinds/event.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import type { DeleteOptions } from "../api/meta/delete-options.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import type { Resource } from "../api/resource.ts";
-import { collectionPath, type ObjectName, objectPath } from "../api/resource-path.ts";
-import type { Subresource } from "../api/subresources.ts";
-import { assert } from "../lib/assert.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiTransport, ChooseBoard, EventOutcome } from "#api/exchange.ts";
+import { movedFromAnnotation } from "#api/kinds/binding.ts";
+import type { Event } from "#api/kinds/event.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { DeleteOptions } from "#api/meta/delete-options.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { collectionPath, type ObjectName, objectPath } from "#api/resource-path.ts";
+import type { Subresource } from "#api/subresources.ts";
+import { assert } from "#lib/assert.ts";
 import type { SourceEvent } from "./informer.ts";
 import { isConflict, isExpired, isNotFound } from "./refusal.ts";
 import { type ObjectList, readListBody, readObjectBody, successBody } from "./reply.ts";

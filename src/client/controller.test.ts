@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import { ApiError } from "../api/api-error.ts";
-import { podResource } from "../api/kinds/pod.ts";
-import { AssertionError } from "../lib/assert.ts";
-import { TerminalError } from "../lib/errors.ts";
-import { silentLogger } from "../lib/logger.ts";
-import { seededRandom } from "../lib/random.ts";
+import { ApiError } from "#api/api-error.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { AssertionError } from "#lib/assert.ts";
+import { TerminalError } from "#lib/errors.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { Controller, done, type Outcome } from "./controller.ts";
 
 /** Lets every promise that can settle do so; nothing here waits for real time. */

@@ -1,13 +1,13 @@
 /** Runs one controller: takes keys from its queue, reconciles each, and schedules the next try from the outcome. */
-import type { AnyResource } from "../api/resource.ts";
-import { AssertionError, unreachable } from "../lib/assert.ts";
-import type { BackoffLimits } from "../lib/backoff.ts";
-import type { Clock } from "../lib/clock.ts";
-import { messageOf, TerminalError } from "../lib/errors.ts";
-import type { Logger } from "../lib/logger.ts";
-import type { Counter, MetricRegistry } from "../lib/metrics.ts";
-import type { Random } from "../lib/random.ts";
-import type { Work } from "../lib/work-times.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { AssertionError, unreachable } from "#lib/assert.ts";
+import type { BackoffLimits } from "#lib/backoff.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf, TerminalError } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Counter, MetricRegistry } from "#lib/metrics.ts";
+import type { Random } from "#lib/random.ts";
+import type { Work } from "#lib/work-times.ts";
 import { parseObjectKey } from "./object-cache.ts";
 import { isAlreadyExists, isConflict, isMissing, isNamespaceTerminating } from "./refusal.ts";
 import { WorkQueue } from "./work-queue.ts";

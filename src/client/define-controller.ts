@@ -1,7 +1,7 @@
 /** Defines a controller: the kind that it reconciles, the kinds that it owns, and other triggers of a reconcile. */
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import { controllerOf } from "../api/meta/owner.ts";
-import type { AnyResource, Resource } from "../api/resource.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { AnyResource, Resource } from "#api/resource.ts";
 import { Controller, type ControllerOptions } from "./controller.ts";
 import type { ControllerContext } from "./controller-context.ts";
 import type { Change, Informer } from "./informer.ts";

@@ -1,9 +1,9 @@
 /** Deletes a pod on behalf of the system, and records the reason in a pod condition. */
-import { type Pod, podResource } from "../api/kinds/pod.ts";
-import { withPodCondition } from "../api/kinds/pod-conditions.ts";
-import type { PodCondition } from "../api/kinds/pod-status.ts";
-import type { DeleteOptions } from "../api/meta/delete-options.ts";
-import { formatTime } from "../api/meta/time.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { withPodCondition } from "#api/kinds/pod-conditions.ts";
+import type { PodCondition } from "#api/kinds/pod-status.ts";
+import type { DeleteOptions } from "#api/meta/delete-options.ts";
+import { formatTime } from "#api/meta/time.ts";
 import type { ControllerContext } from "./controller-context.ts";
 import { isConflict, isNotFound } from "./refusal.ts";
 

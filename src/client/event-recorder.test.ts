@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
-import { makeNode, makePod } from "../../test/support/client/objects.ts";
-import { eventResource } from "../api/kinds/event.ts";
-import { formatTime } from "../api/meta/time.ts";
-import { silentLogger } from "../lib/logger.ts";
-import { seededRandom } from "../lib/random.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { makeNode, makePod } from "#test/support/client/objects.ts";
 import { ApiClient } from "./api-client.ts";
 import { EventRecorder } from "./event-recorder.ts";
 

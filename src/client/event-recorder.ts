@@ -1,11 +1,11 @@
 /** Records Kubernetes events about objects. It counts repeated events and limits their rate. */
 
-import type { Event } from "../api/kinds/event.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import { formatTime } from "../api/meta/time.ts";
-import { epochMs } from "../lib/dates.ts";
-import { messageOf } from "../lib/errors.ts";
-import { forgetOldest, forgetWhile } from "../lib/forget-oldest.ts";
+import type { Event } from "#api/kinds/event.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import { forgetOldest, forgetWhile } from "#lib/forget-oldest.ts";
 import type { ApiClient } from "./api-client.ts";
 import type { Environment } from "./controller.ts";
 

@@ -1,10 +1,10 @@
 /** Reads and writes the `scale` subresource of an object of any kind, also of one that a CustomResourceDefinition made. */
 
-import { ApiError } from "../api/api-error.ts";
-import { type Scale, scaleSchema } from "../api/kinds/autoscaling/scale.ts";
-import { KindFinder, type ServedKind } from "../api/requests/kind-finder.ts";
-import { qualifiedPlural } from "../api/resource.ts";
-import { objectPath } from "../api/resource-path.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type Scale, scaleSchema } from "#api/kinds/autoscaling/scale.ts";
+import { KindFinder, type ServedKind } from "#api/requests/kind-finder.ts";
+import { qualifiedPlural } from "#api/resource.ts";
+import { objectPath } from "#api/resource-path.ts";
 import type { ApiClient } from "./api-client.ts";
 import { successBody } from "./reply.ts";
 

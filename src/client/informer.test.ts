@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import { silentLogger } from "../lib/logger.ts";
-import { seededRandom } from "../lib/random.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { type InformerSource, type SourceEvent, WatchingInformer } from "./informer.ts";
 
 function thing(name: string, version: number, uid = `uid-${name}`): ApiObject {

@@ -1,11 +1,11 @@
 /** Keeps a cache of one kind: lists its objects, then watches them, and reports every change once and in order. */
 
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import { AssertionError } from "../lib/assert.ts";
-import { type BackoffLimits, backoffMs } from "../lib/backoff.ts";
-import { delay } from "../lib/clock.ts";
-import { messageOf } from "../lib/errors.ts";
-import { onAbort } from "../lib/on-abort.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { AssertionError } from "#lib/assert.ts";
+import { type BackoffLimits, backoffMs } from "#lib/backoff.ts";
+import { delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import { onAbort } from "#lib/on-abort.ts";
 import type { Environment } from "./controller.ts";
 import { IndexedCache, type ObjectCache, objectKey } from "./object-cache.ts";
 import { versionNumber } from "./resource-version.ts";

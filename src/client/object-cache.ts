@@ -1,5 +1,5 @@
 /** An informer's cache: the objects of one kind by key, and by the indexes that its users define. */
-import type { ApiObject } from "../api/meta/object-meta.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 
 /** Returns an object's cache key: `<namespace>/<name>`, or only the name for a cluster-scoped object. */
 export function objectKey(object: { readonly metadata: { name: string; namespace?: string | undefined } }): string {

@@ -1,6 +1,6 @@
 /** Recognizes the API errors that callers handle. */
-import { ApiError } from "../api/api-error.ts";
-import type { AnyResource } from "../api/resource.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { AnyResource } from "#api/resource.ts";
 
 /** Whether the error is a Conflict: the object was changed, or replaced by another of the same name. */
 export function isConflict(error: unknown): boolean {

@@ -1,11 +1,11 @@
 /** Reads the replies of the API server: objects of the requested kind, or an `ApiError`. */
 
-import { ApiError } from "../api/api-error.ts";
-import type { ApiReply, ApiTransport } from "../api/exchange.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import { apiVersionOfResource, type Resource } from "../api/resource.ts";
-import type { SendRequest } from "../api/send-request.ts";
-import { JsonFields } from "../lib/json-fields.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply, ApiTransport } from "#api/exchange.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { apiVersionOfResource, type Resource } from "#api/resource.ts";
+import type { SendRequest } from "#api/send-request.ts";
+import { JsonFields } from "#lib/json-fields.ts";
 
 export interface ObjectList<T> {
   readonly resourceVersion: string;

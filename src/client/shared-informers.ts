@@ -1,7 +1,7 @@
 /** Informers that several controllers share, so that there is one watch for each kind. */
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import { type AnyResource, qualifiedPlural, type Resource } from "../api/resource.ts";
-import { assert } from "../lib/assert.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { type AnyResource, qualifiedPlural, type Resource } from "#api/resource.ts";
+import { assert } from "#lib/assert.ts";
 import type { ApiClient } from "./api-client.ts";
 import type { Environment } from "./controller.ts";
 import { type Informer, WatchingInformer } from "./informer.ts";

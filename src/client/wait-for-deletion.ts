@@ -1,5 +1,5 @@
 /** Waits until an informer shows a change, so that the next decision is not based on the old state. */
-import type { ApiObject } from "../api/meta/object-meta.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import type { Informer } from "./informer.ts";
 
 /**

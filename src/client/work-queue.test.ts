@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import { seededRandom } from "../lib/random.ts";
+import { seededRandom } from "#lib/random.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { WorkQueue } from "./work-queue.ts";
 
 function makeQueue() {

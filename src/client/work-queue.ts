@@ -1,7 +1,7 @@
 /** The keys that a controller must reconcile, now or after a delay. */
-import { type BackoffLimits, backoffMs } from "../lib/backoff.ts";
-import type { Clock } from "../lib/clock.ts";
-import type { Random } from "../lib/random.ts";
+import { type BackoffLimits, backoffMs } from "#lib/backoff.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Random } from "#lib/random.ts";
 
 export interface WorkQueueOptions {
   readonly clock: Clock;

@@ -1,14 +1,14 @@
 /** Objects that an extension serves, in a namespace that is deleted and with owners that go. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { afterAll, beforeEach, expect, it } from "vitest";
-import { selfSigned, TestExtension } from "../../test/support/apiserver/extensions/test-extension.ts";
-import { administrator, type Loose, TestApi } from "../../test/support/apiserver/test-api.ts";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { ApiClient } from "../client/api-client.ts";
-import { SharedInformers } from "../client/shared-informers.ts";
-import { builtInKinds } from "../daemon/lists/kinds.ts";
-import { silentLogger } from "../lib/logger.ts";
-import { seededRandom } from "../lib/random.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { selfSigned, TestExtension } from "#test/support/apiserver/extensions/test-extension.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { garbageCollectorController } from "./garbage-collector/reconcile.ts";
 import { namespaceController } from "./namespace/reconcile.ts";
 import { runControllers } from "./start-controllers.ts";

@@ -1,12 +1,12 @@
 /** Discovers the kinds of aggregated APIs, for controllers that handle objects of all kinds. */
-import { foreignResource } from "../api/custom/foreign-resource.ts";
-import { type ApiService, localCondition } from "../api/kinds/apiregistration/api-service.ts";
-import { apiResourceListSchema } from "../api/meta/api-resource-list.ts";
-import { findCondition } from "../api/meta/condition.ts";
-import { type AnyResource, qualifiedPlural } from "../api/resource.ts";
-import type { ApiClient } from "../client/api-client.ts";
-import { successBody } from "../client/reply.ts";
-import { messageOf } from "../lib/errors.ts";
+import { foreignResource } from "#api/custom/foreign-resource.ts";
+import { type ApiService, localCondition } from "#api/kinds/apiregistration/api-service.ts";
+import { apiResourceListSchema } from "#api/meta/api-resource-list.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { type AnyResource, qualifiedPlural } from "#api/resource.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { successBody } from "#client/reply.ts";
+import { messageOf } from "#lib/errors.ts";
 
 export interface AggregatedKinds {
   /** The kinds whose objects can be listed and deleted, each in its preferred version. */

@@ -2,7 +2,7 @@
  * Boards whose Node is not Ready, and for how long. Times come from the leader's monotonic clock, because wall clocks
  * of boards jump.
  */
-import { isNodeReady, type Node } from "../api/kinds/node.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
 
 /** The names of the Nodes that are not Ready. */
 export function notReadyBoardNames(nodes: Iterable<Node>): ReadonlySet<string> {

@@ -1,10 +1,10 @@
 /** How long a rollout waits for boards that go offline during it, and the condition that lists them. */
 
-import { type ConditionStatus, findCondition, withCondition } from "../api/meta/condition.ts";
-import { formatTime } from "../api/meta/time.ts";
-import { allBoardsReached, failedAwayWords, waitsForBoards } from "../api/rules/daemon-set/boards-reached.ts";
-import { doublingMs } from "../lib/backoff.ts";
-import { formatBoardNames } from "../lib/board-names.ts";
+import { type ConditionStatus, findCondition, withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { allBoardsReached, failedAwayWords, waitsForBoards } from "#api/rules/daemon-set/boards-reached.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 
 /** The limits of the wait for an offline board. The minimum is long enough for a reboot. */
 const timeouts = { delayMsMin: 60_000, delayMsMax: 3_600_000 };

@@ -1,15 +1,15 @@
 /** The leader's view of the claims that belong together. It reads a namespace again only after a change in it. */
-import { type Job, jobResource } from "../api/kinds/batch/job.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../api/kinds/pod.ts";
-import { isPodFinished } from "../api/kinds/pod-state.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import type { Resource } from "../api/resource.ts";
-import { type ClaimTies, findClaimTies, mayTieClaims } from "../api/rules/applications/claim-ties.ts";
-import { workloadResources } from "../api/rules/workload-kinds.ts";
-import type { Workload } from "../api/rules/workload-template.ts";
-import type { SharedInformers } from "../client/shared-informers.ts";
+import { type Job, jobResource } from "#api/kinds/batch/job.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { type ClaimTies, findClaimTies, mayTieClaims } from "#api/rules/applications/claim-ties.ts";
+import { workloadResources } from "#api/rules/workload-kinds.ts";
+import type { Workload } from "#api/rules/workload-template.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 
 /** The kinds whose templates name claims. */
 export const templateResources = [...workloadResources, jobResource] as readonly Resource<Workload | Job>[];

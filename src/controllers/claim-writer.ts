@@ -1,10 +1,10 @@
 /** Adopts and releases objects: writes the owner references that `planOwnerChanges` returns. */
 
-import { ApiError } from "../api/api-error.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import type { Resource } from "../api/resource.ts";
-import type { ControllerContext } from "../client/controller-context.ts";
-import { inParallel } from "../lib/in-parallel.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import type { Claim } from "./claims.ts";
 
 /** The maximum number of concurrent writes. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { makePod, makeReplicaSet } from "../../test/support/client/objects.ts";
-import type { Pod } from "../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { makePod, makeReplicaSet } from "#test/support/client/objects.ts";
 import { planOwnerChanges } from "./claims.ts";
 import { controllerReference } from "./pod-from-template.ts";
 

@@ -1,6 +1,6 @@
 /** Decides which objects a workload adopts and which it releases. Pure. */
-import type { ApiObject, OwnerReference } from "../api/meta/object-meta.ts";
-import { controllerOf } from "../api/meta/owner.ts";
+import type { ApiObject, OwnerReference } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
 import { controllerReference, type Owner } from "./pod-from-template.ts";
 
 export interface Claim<T extends ApiObject> {

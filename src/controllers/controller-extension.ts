@@ -1,10 +1,10 @@
 /** The context for creating the leader's controllers, and the extension point for capabilities. */
 
-import type { KindTable } from "../api/kind-table.ts";
-import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
-import type { ServiceRange } from "../api/services/service-range.ts";
-import type { Controller } from "../client/controller.ts";
-import type { ControllerContext } from "../client/controller-context.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import type { ServiceRange } from "#api/services/service-range.ts";
+import type { Controller } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
 import type { ControllerHooks } from "./controller-hooks.ts";
 import type { ApiServersSource } from "./kubernetes-service/reconcile.ts";
 import type { PresenceSource } from "./node-lifecycle/reconcile.ts";

@@ -1,9 +1,9 @@
-import type { DaemonSet } from "../api/kinds/apps/daemon-set.ts";
-import type { Node } from "../api/kinds/node.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import type { Service } from "../api/kinds/service.ts";
-import type { SuccessorWait } from "../api/rules/successor-wait.ts";
-import type { Watch } from "../client/define-controller.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
+import type { SuccessorWait } from "#api/rules/successor-wait.ts";
+import type { Watch } from "#client/define-controller.ts";
 import type { PodCreator } from "./pod-writer.ts";
 import type { UpdateGates } from "./update-gates.ts";
 

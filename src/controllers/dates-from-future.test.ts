@@ -1,11 +1,11 @@
 /** Objects that a clock has dated while it was a month ahead, seen by a leader whose clock is right. */
 import { expect, it } from "vitest";
-import { makeCronJob, makeJob, makePod } from "../../test/support/client/objects.ts";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import type { Job } from "../api/kinds/batch/job.ts";
-import { formatTime } from "../api/meta/time.ts";
-import { runtimeTimeZone } from "../api/rules/cron-job/time-zone.ts";
-import { SteadyAges } from "../lib/steady-ages.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { SteadyAges } from "#lib/steady-ages.ts";
+import { makeCronJob, makeJob, makePod } from "#test/support/client/objects.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { buildScheduledJob, jobsBeyondHistoryLimit } from "./cron-job/owned-jobs.ts";
 import { planCronJob } from "./cron-job/plan.ts";
 import { nextStatus } from "./cron-job/status.ts";

@@ -1,8 +1,8 @@
 /** Index functions for informer caches. Controllers pass the same function, and so share one index. */
-import type { Pod } from "../api/kinds/pod.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import { controllerOf } from "../api/meta/owner.ts";
-import { claimsOfPod } from "../api/pod-claims.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
 
 export function indexByControllerUid(object: ApiObject): readonly string[] {
   const owner = controllerOf(object);

@@ -1,5 +1,5 @@
 /** Back-off by key: the delay doubles with each failure, and resets after a quiet time. */
-import { type BackoffLimits, doublingMs } from "../lib/backoff.ts";
+import { type BackoffLimits, doublingMs } from "#lib/backoff.ts";
 
 interface Failures {
   readonly count: number;

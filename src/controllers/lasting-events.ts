@@ -1,7 +1,7 @@
 /** Records an event once when a state begins or changes, instead of at every reconcile. */
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import type { EventDetails, EventRecorder } from "../client/event-recorder.ts";
-import { forgetOldest } from "../lib/forget-oldest.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { EventDetails, EventRecorder } from "#client/event-recorder.ts";
+import { forgetOldest } from "#lib/forget-oldest.ts";
 
 const statesMax = 1000;
 

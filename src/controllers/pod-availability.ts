@@ -1,8 +1,8 @@
 /** How long a pod must still stay ready until it counts as available. */
-import type { Pod } from "../api/kinds/pod.ts";
-import { findCondition } from "../api/meta/condition.ts";
-import { parseTime } from "../api/meta/time.ts";
-import { isFromFuture } from "../lib/dates.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { isFromFuture } from "#lib/dates.ts";
 
 /**
  * Milliseconds until the pod counts as available if it stays ready; 0 if it is available, undefined if it is not ready.

@@ -1,7 +1,7 @@
 /** Creates pods from the template of a workload. */
-import type { Pod } from "../api/kinds/pod.ts";
-import type { PodTemplateSpec } from "../api/kinds/pod-template.ts";
-import type { ApiObject, OwnerReference } from "../api/meta/object-meta.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { ApiObject, OwnerReference } from "#api/meta/object-meta.ts";
 
 export type Owner = Pick<ApiObject, "apiVersion" | "kind" | "metadata">;
 

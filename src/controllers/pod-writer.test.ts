@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
-import { makeReplicaSet } from "../../test/support/client/objects.ts";
-import { ApiError } from "../api/api-error.ts";
-import type { ApiReply, ApiRequest, ApiTransport } from "../api/exchange.ts";
-import { podResource } from "../api/kinds/pod.ts";
-import { ApiClient } from "../client/api-client.ts";
-import { EventRecorder } from "../client/event-recorder.ts";
-import { SharedInformers } from "../client/shared-informers.ts";
-import { silentLogger } from "../lib/logger.ts";
-import { seededRandom } from "../lib/random.ts";
-import { systemClock } from "../platform/host/system-clock.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply, ApiRequest, ApiTransport } from "#api/exchange.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { makeReplicaSet } from "#test/support/client/objects.ts";
 import { podFromTemplate } from "./pod-from-template.ts";
 import { PodWriter } from "./pod-writer.ts";
 

@@ -1,17 +1,17 @@
 /** Creates and deletes the pods of workloads, and records the events of Kubernetes' own controllers. */
 
-import { type Pod, podResource } from "../api/kinds/pod.ts";
-import { controllerOf } from "../api/meta/owner.ts";
-import type { ControllerContext } from "../client/controller-context.ts";
-import type { EventRecorder } from "../client/event-recorder.ts";
-import { objectKey } from "../client/object-cache.ts";
-import { isAlreadyExists, isNamespaceTerminating, isNotFound } from "../client/refusal.ts";
-import { versionNumber } from "../client/resource-version.ts";
-import { waitForDeletion } from "../client/wait-for-deletion.ts";
-import { messageOf } from "../lib/errors.ts";
-import { forgetOldest } from "../lib/forget-oldest.ts";
-import { inParallel } from "../lib/in-parallel.ts";
-import type { Random } from "../lib/random.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { isAlreadyExists, isNamespaceTerminating, isNotFound } from "#client/refusal.ts";
+import { versionNumber } from "#client/resource-version.ts";
+import { waitForDeletion } from "#client/wait-for-deletion.ts";
+import { messageOf } from "#lib/errors.ts";
+import { forgetOldest } from "#lib/forget-oldest.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import type { Random } from "#lib/random.ts";
 import type { Owner } from "./pod-from-template.ts";
 
 /** The maximum number of concurrent writes: enough for the Raft log to batch many into one disk write. */

@@ -1,9 +1,9 @@
 /** A pod that ends before its successor starts. */
-import type { Pod } from "../api/kinds/pod.ts";
-import { isPodActive } from "../api/kinds/pod-state.ts";
-import { isConditionTrue } from "../api/meta/condition.ts";
-import { nextVersionAnnotation } from "../api/pod-references.ts";
-import { findSuccessorWait, type KnownCondition } from "../api/rules/successor-wait.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { nextVersionAnnotation } from "#api/pod-references.ts";
+import { findSuccessorWait, type KnownCondition } from "#api/rules/successor-wait.ts";
 
 export interface Replacement {
   readonly old: Pod;

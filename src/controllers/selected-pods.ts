@@ -1,11 +1,11 @@
 /** Finds the pods that a Service selects, and the Services that select a pod. Both use indexes by label. */
-import { type Pod, podResource } from "../api/kinds/pod.ts";
-import { type Service, serviceResource } from "../api/kinds/service.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import { selectsPod } from "../api/services/service-endpoint.ts";
-import { oldAndNewObjects, type Watch, watch } from "../client/define-controller.ts";
-import { objectKey } from "../client/object-cache.ts";
-import type { SharedInformers } from "../client/shared-informers.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { selectsPod } from "#api/services/service-endpoint.ts";
+import { oldAndNewObjects, type Watch, watch } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 
 export interface SelectedPods {
   /** The pods that the Service selects. */

@@ -1,8 +1,8 @@
 /** Creates the leader's controllers and runs them on shared informers. */
 
-import type { Controller } from "../client/controller.ts";
-import type { ControllerContext } from "../client/controller-context.ts";
-import { assert } from "../lib/assert.ts";
+import type { Controller } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { assert } from "#lib/assert.ts";
 import { apiServiceController } from "./api-service/reconcile.ts";
 import { clusterRoleAggregationController } from "./cluster-role-aggregation/reconcile.ts";
 import type { ControllerExtension, LeaderContext } from "./controller-extension.ts";

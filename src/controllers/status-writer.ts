@@ -1,12 +1,12 @@
 /** Writes an object's status if it has changed. */
 
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import type { Resource } from "../api/resource.ts";
-import type { ApiClient } from "../client/api-client.ts";
-import { done, type Outcome } from "../client/controller.ts";
-import type { ControllerContext } from "../client/controller-context.ts";
-import type { Informer } from "../client/informer.ts";
-import { sameJson } from "../lib/same-json.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { Informer } from "#client/informer.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 type WithStatus = ApiObject & { readonly status: object };
 

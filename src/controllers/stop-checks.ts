@@ -1,8 +1,8 @@
 /** What a controller asks before an update stops running pods, whose containers may say "not now". */
-import type { DaemonSet } from "../api/kinds/apps/daemon-set.ts";
-import type { Deployment } from "../api/kinds/apps/deployment.ts";
-import type { StatefulSet } from "../api/kinds/apps/stateful-set.ts";
-import type { Pod } from "../api/kinds/pod.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import type { SuccessorWaits } from "./successors.ts";
 
 export type UpdatedWorkload = DaemonSet | Deployment | StatefulSet;

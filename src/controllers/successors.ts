@@ -1,9 +1,9 @@
 /** Check, then stop: what a controller asks before it ends a working pod whose successor does not run yet. */
-import type { DaemonSet } from "../api/kinds/apps/daemon-set.ts";
-import type { Deployment } from "../api/kinds/apps/deployment.ts";
-import type { StatefulSet } from "../api/kinds/apps/stateful-set.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import { isSuccessorFault, type SuccessorWait } from "../api/rules/successor-wait.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isSuccessorFault, type SuccessorWait } from "#api/rules/successor-wait.ts";
 import type { LastingEvents } from "./lasting-events.ts";
 import type { Replacement } from "./replacement.ts";
 

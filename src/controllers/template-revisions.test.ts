@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { makeDaemonSet } from "../../test/support/client/objects.ts";
-import type { ControllerRevision } from "../api/kinds/apps/controller-revision.ts";
-import { type DaemonSet, daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
-import { hashLabel, templateHash } from "../api/rules/daemon-set/template-hash.ts";
-import { templateOf } from "../api/rules/template-revision.ts";
-import { applyStrategicMergePatch } from "../api-machinery/patch/strategic-merge-patch.ts";
+import type { ControllerRevision } from "#api/kinds/apps/controller-revision.ts";
+import { type DaemonSet, daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { hashLabel, templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { templateOf } from "#api/rules/template-revision.ts";
+import { applyStrategicMergePatch } from "#api-machinery/patch/strategic-merge-patch.ts";
+import { makeDaemonSet } from "#test/support/client/objects.ts";
 import { planRevisions } from "./template-revisions.ts";
 
 const withImage = (image: string, spec = {}): DaemonSet =>

@@ -1,9 +1,9 @@
 /** Keeps earlier templates of DaemonSets and StatefulSets as ControllerRevisions, so that people can roll back. */
-import type { ControllerRevision } from "../api/kinds/apps/controller-revision.ts";
-import type { PodTemplateSpec } from "../api/kinds/pod-template.ts";
-import { changeCauseKey, revisionHistoryKey } from "../api/rules/deployment/names.ts";
-import { revisionData } from "../api/rules/template-revision.ts";
-import { hashName } from "../lib/hash-name.ts";
+import type { ControllerRevision } from "#api/kinds/apps/controller-revision.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { changeCauseKey, revisionHistoryKey } from "#api/rules/deployment/names.ts";
+import { revisionData } from "#api/rules/template-revision.ts";
+import { hashName } from "#lib/hash-name.ts";
 import { appendToRevisionHistory } from "./deployment/revisions.ts";
 import { controllerReference, type Owner } from "./pod-from-template.ts";
 

@@ -1,8 +1,8 @@
 /** Updates of workloads whose old pods are not all well, with a real API server and simulated boards. */
 import { afterEach, describe, expect, it } from "vitest";
-import { imageOf, RolloutFleet, web } from "../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { boardRestartsCondition } from "../api/kinds/pod-disruption.ts";
-import { formatTime } from "../api/meta/time.ts";
+import { boardRestartsCondition } from "#api/kinds/pod-disruption.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { imageOf, RolloutFleet, web } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 
 let fleet: RolloutFleet;
 afterEach(() => fleet.small.stop());

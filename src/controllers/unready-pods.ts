@@ -2,8 +2,8 @@
  * Decides which old pods that are not Ready an update replaces, for DaemonSets and StatefulSets. A starting pod takes
  * its turn. A broken one needs none, unless the new version is failing too. Pure.
  */
-import type { Pod } from "../api/kinds/pod.ts";
-import { brokenInMs, isFailing } from "../api/rules/pod-health.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { brokenInMs, isFailing } from "#api/rules/pod-health.ts";
 import { shortestWaitMs } from "./earliest.ts";
 
 /** A board of a DaemonSet, or an ordinal of a StatefulSet. */

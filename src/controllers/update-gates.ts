@@ -3,17 +3,17 @@
  * strategy decides, as in Kubernetes. A version is the hash of a template.
  */
 
-import type { DaemonSet } from "../api/kinds/apps/daemon-set.ts";
-import type { DaemonSetStatus } from "../api/kinds/apps/daemon-set-spec.ts";
-import type { Deployment } from "../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../api/kinds/apps/replica-set.ts";
-import type { StatefulSet } from "../api/kinds/apps/stateful-set.ts";
-import type { Node } from "../api/kinds/node.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import type { PodTemplateSpec } from "../api/kinds/pod-template.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import type { Watch } from "../client/define-controller.ts";
-import type { Informer } from "../client/informer.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { DaemonSetStatus } from "#api/kinds/apps/daemon-set-spec.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Watch } from "#client/define-controller.ts";
+import type { Informer } from "#client/informer.ts";
 import type { DaemonSetRules } from "./daemon-set/board-view.ts";
 import type { DaemonSetPlan } from "./daemon-set/plan.ts";
 import type { DeploymentGate } from "./deployment/deployment-gate.ts";

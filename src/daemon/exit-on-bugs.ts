@@ -1,5 +1,5 @@
-import { hasErrorCode } from "../lib/errors.ts";
-import type { Logger } from "../lib/logger.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
 
 /** Exits on unexpected errors, because memory may be inconsistent. The supervisor then starts a new process. */
 export function exitOnBugs(log: Logger): (error: unknown) => never {

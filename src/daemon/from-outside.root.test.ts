@@ -3,17 +3,17 @@ import { spawn } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { eventually } from "../../test/lab/wait-until.ts";
-import { kubectls } from "../../test/support/apiserver/streams/run-kubectl.ts";
-import { RunningBoard } from "../../test/support/daemon/running-board.ts";
-import { type BareBoard, startBareBoard } from "../../test/support/platform/host/bare-board.ts";
+import { eventually } from "#test/lab/wait-until.ts";
+import { kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { RunningBoard } from "#test/support/daemon/running-board.ts";
+import { type BareBoard, startBareBoard } from "#test/support/platform/host/bare-board.ts";
 import {
   endMsMax,
   homeGateway,
   startHome,
   startHomeWithRouter,
   TestLan,
-} from "../../test/support/platform/host/test-lan.ts";
+} from "#test/support/platform/host/test-lan.ts";
 
 const name = "home.example.org";
 const voterAddress = "192.168.1.11";

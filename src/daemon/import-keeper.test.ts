@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { ImportKeeper } from "./import-keeper.ts";
 
 /** Part 0 imports 1 and 2, and 2 imports 3. Part 4 is only imported dynamically, and imports 5. */

@@ -2,7 +2,7 @@
  * Keeps the text of every part that the loaded parts import, once the program has settled. A board whose disk has stalled
  * or died can then still run code for the first time, such as that of an election or of the fault's report.
  */
-import type { Clock } from "../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { Part } from "./parts-format.ts";
 
 /** Imports are read after this time without a load. A kept part lacks V8's code, which a slow start still needs. */

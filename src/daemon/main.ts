@@ -3,17 +3,17 @@
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { BoardActions, CliActions } from "../cli/cli-actions.ts";
-import type { ProcessContext } from "../cli/escape-output.ts";
-import { findCommandWord } from "../cli/leading-options.ts";
-import { runCli } from "../cli/run-cli.ts";
-import { hasErrorCode, Interruption, messageOf } from "../lib/errors.ts";
-import { restrictToLinux } from "../platform/host/board-only.ts";
-import { lacksAes, preferChaCha20 } from "../platform/host/cipher-order.ts";
-import { useInterpreterOnly } from "../platform/host/optimizing-compilers.ts";
-import { bramble } from "../platform/host/release.ts";
-import { secureRandom } from "../platform/host/secure-random.ts";
-import { hasServiceUnit } from "../platform/host/service-unit.ts";
+import type { BoardActions, CliActions } from "#cli/cli-actions.ts";
+import type { ProcessContext } from "#cli/escape-output.ts";
+import { findCommandWord } from "#cli/leading-options.ts";
+import { runCli } from "#cli/run-cli.ts";
+import { hasErrorCode, Interruption, messageOf } from "#lib/errors.ts";
+import { restrictToLinux } from "#platform/host/board-only.ts";
+import { lacksAes, preferChaCha20 } from "#platform/host/cipher-order.ts";
+import { useInterpreterOnly } from "#platform/host/optimizing-compilers.ts";
+import { bramble } from "#platform/host/release.ts";
+import { secureRandom } from "#platform/host/secure-random.ts";
+import { hasServiceUnit } from "#platform/host/service-unit.ts";
 import { useBoardProxy } from "./commands/use-board-proxy.ts";
 import { innerPrograms } from "./lists/inner-programs.ts";
 
@@ -36,19 +36,19 @@ const boardActions: BoardActions = {
     ),
   settingsFacts: async (paths) => (await import("./commands/settings-facts.ts")).readSettingsFacts(paths),
   run: async (options) => (await import("./run.ts")).runBoard(options),
-  endPods: async () => (await import("../platform/host/local-commands.ts")).sendLocalCommand("end-pods"),
+  endPods: async () => (await import("#platform/host/local-commands.ts")).sendLocalCommand("end-pods"),
   examine: async (options, progress) => (await import("./commands/doctor.ts")).examineBoard(options, progress),
   reset: async (options) => (await import("./commands/reset.ts")).resetBoard(options),
   findLosses: async (options) => (await import("./commands/local-losses.ts")).findLocalLosses(options),
   leave: async (options, progress) => (await import("./commands/leave.ts")).leaveFleet(options, progress),
   uninstall: async (options, progress) => (await import("./commands/uninstall.ts")).uninstallBramble(options, progress),
-  chosenEngine: async () => (await import("../platform/docker/engine-socket.ts")).configuredEngine(),
+  chosenEngine: async () => (await import("#platform/docker/engine-socket.ts")).configuredEngine(),
   chooseEngine: async (choice, progress) =>
     (await import("./commands/choose-engine.ts")).chooseEngine(choice, progress),
   ownNode: async (dataDir, options) => (await import("./commands/own-node.ts")).readOwnNode(dataDir, options),
   ownHealth: async (dataDir) => (await import("./commands/own-node.ts")).readOwnHealth(dataDir),
   staticPodProblems: async (dataDir) => {
-    const { staticPodProblems } = await import("../agent/static-pods/kept-manifests.ts");
+    const { staticPodProblems } = await import("#agent/static-pods/kept-manifests.ts");
     // A board without a fleet keeps its data in the subdirectory `alone`.
     return [...(await staticPodProblems(dataDir)), ...(await staticPodProblems(join(dataDir, "alone")))];
   },
@@ -62,7 +62,7 @@ const boardActions: BoardActions = {
 const actions: CliActions = {
   ...restrictToLinux(boardActions),
   hasFleet: async (dataDir) => (await import("./commands/join.ts")).hasFleet(dataDir),
-  findPlace: async (files) => (await import("../platform/host/clients/administrator.ts")).findPlace(files),
+  findPlace: async (files) => (await import("#platform/host/clients/administrator.ts")).findPlace(files),
   boardOfFleet: async (files) =>
     process.platform !== "linux"
       ? undefined
@@ -70,16 +70,15 @@ const actions: CliActions = {
   saveSnapshot: async (files, path, progress) =>
     (await import("./commands/snapshot-files.ts")).saveSnapshot(files, path, progress),
   inspectSnapshot: async (path) => (await import("./commands/snapshot-files.ts")).inspectSnapshot(path),
-  connect: async (files) => (await import("../platform/host/clients/administrator.ts")).connectAsAdministrator(files),
+  connect: async (files) => (await import("#platform/host/clients/administrator.ts")).connectAsAdministrator(files),
   exec: async (files, request) =>
-    (await import("../platform/host/clients/administrator.ts")).executeAsAdministrator(files, request),
-  copyFiles: async (...given) => (await import("../platform/host/clients/copy-files.ts")).copyFiles(...given),
-  forwardPorts: async (...given) => (await import("../platform/host/clients/forward-ports.ts")).forwardPorts(...given),
-  runEditor: async (path) => (await import("../platform/host/clients/run-editor.ts")).runEditor(path),
+    (await import("#platform/host/clients/administrator.ts")).executeAsAdministrator(files, request),
+  copyFiles: async (...given) => (await import("#platform/host/clients/copy-files.ts")).copyFiles(...given),
+  forwardPorts: async (...given) => (await import("#platform/host/clients/forward-ports.ts")).forwardPorts(...given),
+  runEditor: async (path) => (await import("#platform/host/clients/run-editor.ts")).runEditor(path),
   findUserKubeconfig: async (dataDir) =>
-    (await import("../platform/host/clients/administrator.ts")).findUserKubeconfig(dataDir),
-  kubeconfig: async (files) =>
-    (await import("../platform/host/clients/administrator.ts")).administratorKubeconfig(files),
+    (await import("#platform/host/clients/administrator.ts")).findUserKubeconfig(dataDir),
+  kubeconfig: async (files) => (await import("#platform/host/clients/administrator.ts")).administratorKubeconfig(files),
 };
 
 /** Node's larger modules, which `bramble run` loads while V8 still accepts their code cache. */

@@ -2,11 +2,11 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
-import { eventually } from "../../test/lab/wait-until.ts";
-import { RunningBoard } from "../../test/support/daemon/running-board.ts";
-import { homeGateway, startHome, TestLan } from "../../test/support/platform/host/test-lan.ts";
-import { FleetDirectory } from "../platform/host/fleet-directory.ts";
-import type { FleetVoters } from "../protocol/operations-exchange.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import type { FleetVoters } from "#protocol/operations-exchange.ts";
+import { eventually } from "#test/lab/wait-until.ts";
+import { RunningBoard } from "#test/support/daemon/running-board.ts";
+import { homeGateway, startHome, TestLan } from "#test/support/platform/host/test-lan.ts";
 
 const dataDirOf = ({ machine }: RunningBoard) => join(machine.directory, "data");
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { RequirementFacts } from "../doctor/facts.ts";
+import type { RequirementFacts } from "#doctor/facts.ts";
 import { missingRequirements, overlappingNetworks } from "./preflight.ts";
 
 const good: RequirementFacts = {

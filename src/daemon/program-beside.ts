@@ -2,7 +2,7 @@
 import { openSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
-import { rangeReader } from "../platform/host/range-reader.ts";
+import { rangeReader } from "#platform/host/range-reader.ts";
 import { runParts } from "./program-parts.ts";
 
 const [, entryPoint = ""] = process.argv;

@@ -4,7 +4,7 @@
  */
 import { writeSync } from "node:fs";
 import { Script } from "node:vm";
-import { messageOf, unreadablePartCode } from "../lib/errors.ts";
+import { messageOf, unreadablePartCode } from "#lib/errors.ts";
 import { ImportKeeper } from "./import-keeper.ts";
 import { openParts, type Part, type PartsFile, type ReadParts } from "./parts-format.ts";
 

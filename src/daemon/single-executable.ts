@@ -2,9 +2,9 @@
  * The entry point of the single executable. It loads the program's parts with V8's code for them, so that a board need not
  * compile them at every start, and a dialler process loads none of them.
  */
-import { assert } from "../lib/assert.ts";
-import { openEmbeddedFile } from "../platform/host/embedded-files.ts";
-import { diallerProgram, diallerWord } from "../platform/host/network/dialler-program.ts";
+import { assert } from "#lib/assert.ts";
+import { openEmbeddedFile } from "#platform/host/embedded-files.ts";
+import { diallerProgram, diallerWord } from "#platform/host/network/dialler-program.ts";
 import { runParts } from "./program-parts.ts";
 
 if (process.argv[2] === diallerWord) new Function("require", diallerProgram)(requireBuiltin);

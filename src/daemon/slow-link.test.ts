@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rootCertificates } from "node:tls";
 import { expect, it, onTestFinished } from "vitest";
-import { toConnectionError } from "../platform/host/network/connect-options.ts";
+import { toConnectionError } from "#platform/host/network/connect-options.ts";
 
 /** A name server within the program. It says that it was asked, and answers when the test says so. */
 const nameServer = `

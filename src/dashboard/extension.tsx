@@ -2,7 +2,7 @@
 
 import { type ComponentChildren, type ComponentType, createContext, h } from "preact";
 import { useContext } from "preact/hooks";
-import type { PlainObject } from "../api/rules/manifests/manifest-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import type { Fault } from "./link/apply-manifest.ts";
 import type { FleetFacts } from "./link/fleet-facts.ts";
 import type { Action, KubeApi, PathAction } from "./link/kube-api.ts";

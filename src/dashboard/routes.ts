@@ -1,5 +1,5 @@
 /** Converts between dashboard views and URL fragments (the part after `#`). Pure. */
-import { percentDecode } from "../lib/percent-decode.ts";
+import { percentDecode } from "#lib/percent-decode.ts";
 
 export const podTabs = ["log", "events", "terminal"] as const;
 export type PodTab = (typeof podTabs)[number];

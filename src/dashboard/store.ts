@@ -1,6 +1,6 @@
 /** The state of the page, as signals that views read; signing in and out. */
 import { computed, signal } from "@preact/signals";
-import { hasStatus, httpStatus } from "../api/send-request.ts";
+import { hasStatus, httpStatus } from "#api/send-request.ts";
 import type { FleetFacts } from "./link/fleet-facts.ts";
 import { discardDrafts, keepDraftsOnlyOf } from "./link/kept-drafts.ts";
 import { forgetToken, saveToken, takeLinkCode, takeLinkToken } from "./link/kept-token.ts";

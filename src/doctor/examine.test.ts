@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { healthyBoard } from "../../test/support/doctor/healthy-board.ts";
+import { healthyBoard } from "#test/support/doctor/healthy-board.ts";
 import { runChecks } from "./examine.ts";
 import type { EngineFacts, HostFacts, StorageFacts } from "./facts.ts";
 import type { Finding, Severity } from "./finding.ts";

@@ -1,6 +1,6 @@
 /** The facts about a board that the doctor's checks use. Facts that the board does not provide are undefined. */
-import type { EngineName } from "../lib/engines.ts";
-import type { HealthRow } from "../lib/parts/fault.ts";
+import type { EngineName } from "#lib/engines.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
 import type { FilterTable } from "./packet-filter.ts";
 
 /** The facts about the requirements of `bramble run`. */

@@ -1,5 +1,5 @@
 /** Follows the first packet of a connection through a firewall's rules, to find out whether it is certainly dropped. */
-import { includesAddress, parseNetwork } from "../lib/ipv4.ts";
+import { includesAddress, parseNetwork } from "#lib/ipv4.ts";
 
 /** An iptables or nftables table. */
 export interface FilterTable {

@@ -1,5 +1,5 @@
 /** The programs that Bramble runs on a board. `docs/requirements.md` shows this table, and a test keeps the two equal. */
-import type { EngineName } from "../lib/engines.ts";
+import type { EngineName } from "#lib/engines.ts";
 
 export interface Program {
   readonly name: string;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { askInTurn } from "./ask-in-turn.ts";
 
 /** Each server is named after its behaviour. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { delay, msUntilNextInterval, pulseMs } from "./clock.ts";
 
 it("looks at different intervals fall together, whenever they began", async () => {

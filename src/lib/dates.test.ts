@@ -1,8 +1,8 @@
 /** The type check runs the first test: it fails at a line that compiles although an error is expected. */
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import type { RuntimeContainer } from "../agent/ports/runtime.ts";
-import { formatTime } from "../api/meta/time.ts";
+import type { RuntimeContainer } from "#agent/ports/runtime.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { type Clock, kernelNow } from "./clock.ts";
 import { addMs, epochMs, kernelDate, laterOf, msBetween } from "./dates.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { SettableClock } from "../../test/support/lib/settable-clock.ts";
+import { SettableClock } from "#test/support/lib/settable-clock.ts";
 import { FleetClock } from "./fleet-clock.ts";
 
 const hourMs = 3_600_000;

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { SilentPeers } from "./silent-peers.ts";
 
 const names = ["b1", "b2", "b3", "b4"];

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { eventually } from "../../test/support/lib/eventually.ts";
-import { partContext } from "../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { ApiServerSelector } from "./api-server-selector.ts";
 import type { Endpoint } from "./render/rule-table.ts";
 

@@ -2,9 +2,9 @@
  * Chooses the voter through which a board's pods reach the API: the first that answers, in this board's order. That order
  * begins with the voter of the board's own link, which notices its failure. So that voter is asked only once.
  */
-import { doublingMs } from "../lib/backoff.ts";
-import type { Fault } from "../lib/parts/fault.ts";
-import { type Outcome, type PartContext, PartLoop } from "../lib/parts/part-loop.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
 import type { Endpoint } from "./render/rule-table.ts";
 
 /** The pauses between checks while the first voter does not answer. */

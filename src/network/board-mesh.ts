@@ -1,9 +1,9 @@
 /** Keeps the board's tunnel, bridge, routes and rules up to date with the fleet's Nodes. */
 
-import { messageOf } from "../lib/errors.ts";
-import { type Fault, FaultError } from "../lib/parts/fault.ts";
-import { type Outcome, type PartContext, PartLoop } from "../lib/parts/part-loop.ts";
-import { sameJson } from "../lib/same-json.ts";
+import { messageOf } from "#lib/errors.ts";
+import { type Fault, FaultError } from "#lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type ReportRefusal, RulesRefused, refusalFaults } from "./kernel-support/ports.ts";
 import { KeyRotation } from "./key-rotation.ts";
 import {

@@ -1,8 +1,8 @@
 /** The whole network of a board: the mesh, the rules of Services and NetworkPolicies, and the pods' links. */
 
-import type { BoardPolicyChange } from "../api/rules/network-policy/board-policies.ts";
-import type { BoardServiceChange } from "../api/services/board-service.ts";
-import type { PartContext } from "../lib/parts/part-loop.ts";
+import type { BoardPolicyChange } from "#api/rules/network-policy/board-policies.ts";
+import type { BoardServiceChange } from "#api/services/board-service.ts";
+import type { PartContext } from "#lib/parts/part-loop.ts";
 import { BoardMesh, type BoardMeshOptions, type BoardMeshPorts, type NodeTraffic } from "./board-mesh.ts";
 import { lanAddressLink } from "./lan-addresses/ports.ts";
 import { createPodNetwork, type PodNetwork } from "./pod-network.ts";

@@ -2,7 +2,7 @@
  * Replaces the board's WireGuard key when its Node asks for that. The new key is announced first, so that all boards already
  * accept it when this one begins to use it. Each step can be repeated after an interruption.
  */
-import { nextKeyAnnotation, publicKeyAnnotation, rotatedKeyAnnotation } from "../api/mesh-annotations.ts";
+import { nextKeyAnnotation, publicKeyAnnotation, rotatedKeyAnnotation } from "#api/mesh-annotations.ts";
 import type { Tunnel } from "./ports.ts";
 import { rotationAnnotation } from "./render/mesh.ts";
 

@@ -1,5 +1,5 @@
 /** The services that a board's network shares with its other parts. */
-import { defineFeed, defineLatest, defineService } from "../lib/parts/part-service.ts";
+import { defineFeed, defineLatest, defineService } from "#lib/parts/part-service.ts";
 import type { BoardNetwork } from "./board-network.ts";
 import type { DnsRoute } from "./render/rule-table.ts";
 

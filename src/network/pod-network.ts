@@ -1,4 +1,4 @@
-import type { HostPort } from "../api/kinds/host-ports.ts";
+import type { HostPort } from "#api/kinds/host-ports.ts";
 import type { Netns, PodLinks } from "./ports.ts";
 import { planPodLink, podLinkName, podLinkPrefix, renderBridgePort } from "./render/pod-link.ts";
 

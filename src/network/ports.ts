@@ -1,7 +1,7 @@
 /** The interfaces through which the network changes its board; implemented in `platform`. */
 
-import type { Lan } from "../api/board-place.ts";
-import { pulseMs } from "../lib/clock.ts";
+import type { Lan } from "#api/board-place.ts";
+import { pulseMs } from "#lib/clock.ts";
 import type { Canary } from "./render/canary.ts";
 import type { MeshPeer } from "./render/mesh.ts";
 

@@ -6,7 +6,7 @@
  * Slices and reports are numbered within the session; after a gap the receiver asks for everything again.
  */
 import { z } from "zod";
-import { imageBuildSchema } from "../api/rules/images/image-build.ts";
+import { imageBuildSchema } from "#api/rules/images/image-build.ts";
 
 /** The name (ALPN, RFC 7301) by which a board asks for the control broker at a voter's API port. */
 export const linkProtocol = "bramble-mqtt";

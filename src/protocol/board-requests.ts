@@ -2,14 +2,14 @@
  * The requests of boards, as the Secret of their token stores them: one key for each. So one write checks the limit of
  * the list, and the list ends with its token.
  */
-import { tokenNamespace, tokenSecretName, tokenSecretType } from "../api/board-token.ts";
-import type { Node } from "../api/kinds/node.ts";
-import type { Secret } from "../api/kinds/secret.ts";
-import { base64OfText, textOfBase64 } from "../api/meta/base64.ts";
-import { findCondition } from "../api/meta/condition.ts";
-import { parseTime } from "../api/meta/time.ts";
-import { lifetimes } from "../lib/lifetimes.ts";
-import { jsonAs } from "../lib/parse-json.ts";
+import { tokenNamespace, tokenSecretName, tokenSecretType } from "#api/board-token.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { base64OfText, textOfBase64 } from "#api/meta/base64.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { toBoardId } from "./join-exchange.ts";
 import { type Approval, type BoardRequest, boardRequestSchema } from "./waiting-boards.ts";
 

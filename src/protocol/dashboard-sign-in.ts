@@ -1,6 +1,6 @@
 /** Links that sign in to the dashboard once, and browsers that stay signed in. Both are Secrets. */
 import { z } from "zod";
-import { toOneLine } from "../lib/one-line.ts";
+import { toOneLine } from "#lib/one-line.ts";
 
 /** POST, without credentials: exchanges a link's code for its token. */
 export const redeemPath = "/dashboard/sign-in";

@@ -3,7 +3,7 @@
  * its content, so the digest shows if a patch was damaged or met another slice than the voter meant.
  */
 import { z } from "zod";
-import { contentVersion } from "../lib/content-version.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import type { SliceObject } from "./board-link.ts";
 
 /** A slice with fewer endpoints is always sent whole, and boards keep no copy of it to patch. */

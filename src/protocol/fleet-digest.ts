@@ -3,7 +3,7 @@
  * give equal digests on voters and boards. Each key is hashed to a position on a 32-bit ring, which is split into 64
  * equal ranges (arcs). Each arc has its own digest, so two sides can find where they differ.
  */
-import { fnv1a } from "../lib/fnv.ts";
+import { fnv1a } from "#lib/fnv.ts";
 import { type SliceObject, sliceKey } from "./board-link.ts";
 
 export const ringLength = 2 ** 32;

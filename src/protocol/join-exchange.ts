@@ -1,7 +1,7 @@
 /** The request of a board that joins, and the voter's answer: `POST /bramble/v1/join`. */
 import { z } from "zod";
-import { defaultPorts } from "../api/services/kept-ports.ts";
-import { voterIdPattern } from "../lib/voter-id.ts";
+import { defaultPorts } from "#api/services/kept-ports.ts";
+import { voterIdPattern } from "#lib/voter-id.ts";
 
 export const joinPath = "/bramble/v1/join";
 

@@ -1,5 +1,5 @@
 /** Writes and reads streams that carry one JSON value a line. */
-import { concatenate } from "../lib/byte-arrays.ts";
+import { concatenate } from "#lib/byte-arrays.ts";
 
 export function encodeJsonLine(value: unknown): Uint8Array {
   return new TextEncoder().encode(`${JSON.stringify(value)}\n`);

@@ -1,6 +1,6 @@
 /** Requests about the voters themselves, from administrators and boards: `/bramble/v1/…`. */
 import { z } from "zod";
-import { voterIdPattern } from "../lib/voter-id.ts";
+import { voterIdPattern } from "#lib/voter-id.ts";
 import { nodeNamePattern } from "./join-exchange.ts";
 
 /** GET: the administrator lists the voters. */

@@ -1,6 +1,6 @@
 /** Requests about a lost majority. Voters answer them without a leader. See `docs/design/recovery.md`. */
 import { z } from "zod";
-import { voterIdPattern } from "../lib/voter-id.ts";
+import { voterIdPattern } from "#lib/voter-id.ts";
 
 /** GET: what a recovery on this voter would do. POST: carries it out. Both need the voter's own key. */
 export const recoveryPath = "/bramble/v1/recovery";

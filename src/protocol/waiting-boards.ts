@@ -1,7 +1,7 @@
 /** The waiting list of boards that ask with a token for approval, and an administrator's requests about it. */
 import { z } from "zod";
-import { isSystemLabel } from "../api/board-labels.ts";
-import { labelKey, labelValue } from "../api/validation/names.ts";
+import { isSystemLabel } from "#api/board-labels.ts";
+import { labelKey, labelValue } from "#api/validation/names.ts";
 import { nodeNamePattern } from "./join-exchange.ts";
 
 export const waitingListPath = "/bramble/v1/waiting/list";

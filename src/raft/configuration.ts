@@ -1,5 +1,5 @@
 /** The configurations in a log. The last one is in effect as soon as it is appended. */
-import { assert } from "../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import type { Entry, Peer, PeerId } from "./message.ts";
 
 export interface ConfigurationAt {

@@ -1,5 +1,5 @@
 /** Log replication on the follower: accepts the leader's entries, commit index and snapshots. */
-import { assert } from "../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { dropOldConfigurations, recordConfigurations } from "./configuration.ts";
 import { entriesBetween, lastIndex, lastPossibleMatch, replaceFrom, resetTo, termAt } from "./log.ts";
 import { type Entry, type MessageOf, type PeerId, type Snapshot, totalBytes } from "./message.ts";

@@ -1,5 +1,5 @@
 /** Invariants of each peer after every event, and of all peers together. The simulation checks them all. */
-import { assert } from "../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { latestConfiguration } from "./configuration.ts";
 import { lastIndex, type RaftLog, termAt } from "./log.ts";
 import { totalBytes } from "./message.ts";

@@ -1,5 +1,5 @@
 /** The log in memory: the entries after a snapshot, and how many of them are on disk. */
-import { assert } from "../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { type Entry, type EntryPosition, entryBytes } from "./message.ts";
 
 export interface RaftLog {

@@ -1,5 +1,5 @@
 /** A leader's record of one peer: how much of the log the peer holds, and how much may be sent to it. */
-import { assert } from "../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { type Entry, type Snapshot, totalBytes } from "./message.ts";
 
 interface InFlight {

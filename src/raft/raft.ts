@@ -12,7 +12,7 @@
  *
  * Shortly after a leader's commit index has risen, call `broadcastCommit`.
  */
-import type { Random } from "../lib/random.ts";
+import type { Random } from "#lib/random.ts";
 import { type ConfigurationHistory, latestConfiguration, voterIds } from "./configuration.ts";
 import { createLog, entriesBetween, lastIndex, type RaftLog } from "./log.ts";
 import type { Entry, EntryPosition, HardState, Message, Peer, PeerId, Snapshot } from "./message.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { seededRandom } from "../lib/random.ts";
+import { seededRandom } from "#lib/random.ts";
 import type { Entry, Message, MessageBody, Peer } from "./message.ts";
 import { createRaft, defaultRaftTuning, type Raft } from "./raft.ts";
 import { markPersisted, type Ready, takeCommitted, takeReady, takeUrgent } from "./ready.ts";

@@ -1,5 +1,5 @@
 /** Returns the pending work for the driver; `raft.ts` gives the order in which to do it. */
-import { assert } from "../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { commitByMajority } from "./commit.ts";
 import { compactTo, entriesBetween, lastIndex, termAt } from "./log.ts";
 import type { Entry, EntryPosition, HardState, Message, PeerId, Snapshot } from "./message.ts";

@@ -1,5 +1,5 @@
 /** Log replication on the leader: sends entries and handles the answers (thesis §3.5, §10.2). */
-import { assert } from "../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { recordConfigurations } from "./configuration.ts";
 import { entriesBetween, lastIndex, lastPossibleMatch, replaceFrom, termAt } from "./log.ts";
 import { type Entry, type MessageOf, type PeerId, type Snapshot, totalBytes } from "./message.ts";

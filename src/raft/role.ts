@@ -1,5 +1,5 @@
 /** Changes of a peer's role. Each resets the state of the former role. */
-import { assert } from "../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { lastIndex } from "./log.ts";
 import { type PeerId, totalBytes } from "./message.ts";
 import { createProgress } from "./progress.ts";

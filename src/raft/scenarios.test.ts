@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { parseScenario, renderScenario } from "../../test/support/lib/scenario-file.ts";
-import { runCommand } from "../../test/support/raft/run-command.ts";
-import { ScenarioCluster } from "../../test/support/raft/scenario-cluster.ts";
+import { parseScenario, renderScenario } from "#test/support/lib/scenario-file.ts";
+import { runCommand } from "#test/support/raft/run-command.ts";
+import { ScenarioCluster } from "#test/support/raft/scenario-cluster.ts";
 
 const directory = join(import.meta.dirname, "testdata");
 const isRewriting = process.env["BRAMBLE_REWRITE_SCENARIOS"] === "1";

@@ -1,5 +1,5 @@
 /** Receives a snapshot on the follower: joins its parts in order, even if some are lost, late or repeated. */
-import { fnv1aBytes } from "../lib/fnv.ts";
+import { fnv1aBytes } from "#lib/fnv.ts";
 import type { EntryPosition, MessageOf } from "./message.ts";
 
 export interface SnapshotAssembly extends EntryPosition {

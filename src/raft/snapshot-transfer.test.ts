@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { runCommand } from "../../test/support/raft/run-command.ts";
-import { ScenarioCluster } from "../../test/support/raft/scenario-cluster.ts";
+import { runCommand } from "#test/support/raft/run-command.ts";
+import { ScenarioCluster } from "#test/support/raft/scenario-cluster.ts";
 
 const story = [
   "start a,b,c snapshotBytes=500",

@@ -1,5 +1,5 @@
 /** Sends a snapshot on the leader: one part at a time, from the offset that the peer requests. */
-import { fnv1aBytes } from "../lib/fnv.ts";
+import { fnv1aBytes } from "#lib/fnv.ts";
 import type { MessageOf, PeerId, Snapshot } from "./message.ts";
 import type { SnapshotTransfer } from "./progress.ts";
 import type { Raft } from "./raft.ts";

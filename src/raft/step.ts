@@ -1,5 +1,5 @@
 /** Handles one message. Without I/O: the results stay in `raft` until the driver takes them (see `raft.ts`). */
-import { assert, unreachable } from "../lib/assert.ts";
+import { assert, unreachable } from "#lib/assert.ts";
 import { commitByMajority } from "./commit.ts";
 import {
   handlePreVote,

@@ -1,8 +1,8 @@
 /** Applies committed log entries to the state machine; makes its checkpoints and snapshots, and installs snapshots. */
-import type { Entry, EntryPosition, Peer, Snapshot } from "../raft/message.ts";
-import { decodeCommand } from "../store/command.ts";
-import type { StateMachine } from "../store/state-machine.ts";
-import type { Command, TxnResult } from "../store/types.ts";
+import type { Entry, EntryPosition, Peer, Snapshot } from "#raft/message.ts";
+import { decodeCommand } from "#store/command.ts";
+import type { StateMachine } from "#store/state-machine.ts";
+import type { Command, TxnResult } from "#store/types.ts";
 import { decodeCheckpointMeta, encodeCheckpointMeta } from "./checkpoint-meta.ts";
 import { decodeEnvelope, type ProposalId } from "./encoding/envelope.ts";
 

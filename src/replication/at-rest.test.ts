@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VoterTrio } from "../../test/support/replication/voter-trio.ts";
+import { VoterTrio } from "#test/support/replication/voter-trio.ts";
 
 it("voters that were busy write down once what only their memory holds, and then nothing", async () => {
   const trio = new VoterTrio({ restAfterTicks: 20, restOverlaySize: 10 });

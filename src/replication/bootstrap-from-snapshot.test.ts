@@ -2,9 +2,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { FileDisk } from "../platform/disk/file-disk.ts";
-import { LevelStateBackend } from "../platform/level/level-state-backend.ts";
-import { StateMachine } from "../store/state-machine.ts";
+import { FileDisk } from "#platform/disk/file-disk.ts";
+import { LevelStateBackend } from "#platform/level/level-state-backend.ts";
+import { StateMachine } from "#store/state-machine.ts";
 import { bootstrapFromSnapshot } from "./bootstrap-from-snapshot.ts";
 import type { VoterId } from "./ports.ts";
 

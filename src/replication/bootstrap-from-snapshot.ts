@@ -1,10 +1,10 @@
 /** Writes the log and the state of a new fleet's only voter from a snapshot, as if the voter had just installed it. */
-import { assert } from "../lib/assert.ts";
-import type { Entry } from "../raft/message.ts";
-import { raiseRevision } from "../store/snapshot-codec.ts";
-import type { StateBackend } from "../store/state-backend.ts";
-import { StateMachine } from "../store/state-machine.ts";
-import type { Mutation, Revision, StoreReader } from "../store/types.ts";
+import { assert } from "#lib/assert.ts";
+import type { Entry } from "#raft/message.ts";
+import { raiseRevision } from "#store/snapshot-codec.ts";
+import type { StateBackend } from "#store/state-backend.ts";
+import { StateMachine } from "#store/state-machine.ts";
+import type { Mutation, Revision, StoreReader } from "#store/types.ts";
 import { Applier } from "./applier.ts";
 import { encodeCheckpointMeta } from "./checkpoint-meta.ts";
 import type { Disk } from "./log/disk.ts";

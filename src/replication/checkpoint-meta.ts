@@ -1,6 +1,6 @@
 /** The term and the configuration that each checkpoint of the state carries, so that the log can continue from it. */
 import { z } from "zod";
-import { TerminalError } from "../lib/errors.ts";
+import { TerminalError } from "#lib/errors.ts";
 
 const metaSchema = z.object({
   /** The term of the last applied entry. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type TrioVoter, VoterTrio } from "../../test/support/replication/voter-trio.ts";
+import { type TrioVoter, VoterTrio } from "#test/support/replication/voter-trio.ts";
 import { DiskFullError } from "./ports.ts";
 
 const plenty = Number.POSITIVE_INFINITY;

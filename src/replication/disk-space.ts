@@ -1,7 +1,7 @@
 /** Watches the free space on this voter's disk. While it is short, the voter refuses writes and does not lead. */
-import type { Logger } from "../lib/logger.ts";
-import { type Raft, votersOf } from "../raft/raft.ts";
-import { transferLeadership } from "../raft/transfer.ts";
+import type { Logger } from "#lib/logger.ts";
+import { type Raft, votersOf } from "#raft/raft.ts";
+import { transferLeadership } from "#raft/transfer.ts";
 import type { Disk } from "./log/disk.ts";
 import { DiskFullError, NoLeaderError } from "./ports.ts";
 

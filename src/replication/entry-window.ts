@@ -1,8 +1,8 @@
 /** Limits how many applied entries stay in memory. Peers that are slightly behind get them without a snapshot. */
-import { entryAt, lastIndex } from "../raft/log.ts";
-import { type Entry, entryBytes, totalBytes } from "../raft/message.ts";
-import { peersOf, type Raft } from "../raft/raft.ts";
-import { compactLog } from "../raft/ready.ts";
+import { entryAt, lastIndex } from "#raft/log.ts";
+import { type Entry, entryBytes, totalBytes } from "#raft/message.ts";
+import { peersOf, type Raft } from "#raft/raft.ts";
+import { compactLog } from "#raft/ready.ts";
 
 export interface WindowLimits {
   readonly windowEntriesMax: number;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { DiskWrite } from "../../test/support/replication/memory-disk.ts";
-import { VoterTrio } from "../../test/support/replication/voter-trio.ts";
+import type { DiskWrite } from "#test/support/replication/memory-disk.ts";
+import { VoterTrio } from "#test/support/replication/voter-trio.ts";
 
 const arrivals: Record<string, (file: Buffer, write: DiskWrite) => void> = {
   nothing: () => {},

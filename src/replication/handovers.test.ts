@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { type TrioVoter, VoterTrio } from "../../test/support/replication/voter-trio.ts";
-import { OperationalError, UsageError } from "../lib/errors.ts";
-import type { Txn } from "../store/types.ts";
+import { OperationalError, UsageError } from "#lib/errors.ts";
+import type { Txn } from "#store/types.ts";
+import { type TrioVoter, VoterTrio } from "#test/support/replication/voter-trio.ts";
 import { NoLeaderError, type VoterId } from "./ports.ts";
 
 const put = (key: string): Txn => ({ compares: [], mutations: [{ type: "put", key: `/registry/${key}`, value: "1" }] });

@@ -1,8 +1,8 @@
 /** Hands leadership to another voter, and lets the callers wait until that voter leads. */
-import { unreachable } from "../lib/assert.ts";
-import { OperationalError, UsageError } from "../lib/errors.ts";
-import type { Raft } from "../raft/raft.ts";
-import { transferLeadership } from "../raft/transfer.ts";
+import { unreachable } from "#lib/assert.ts";
+import { OperationalError, UsageError } from "#lib/errors.ts";
+import type { Raft } from "#raft/raft.ts";
+import { transferLeadership } from "#raft/transfer.ts";
 import { abortablePromise, type Settle } from "./abortable-promise.ts";
 import { NoLeaderError, type VoterId } from "./ports.ts";
 

@@ -1,8 +1,8 @@
 /** Answers the calls of other voters to the leader: proposals, reads and changes of the membership. */
-import { lastIndex } from "../raft/log.ts";
-import { propose, proposeConfiguration } from "../raft/propose.ts";
-import { peersOf, type Raft } from "../raft/raft.ts";
-import { requestRead } from "../raft/read-index.ts";
+import { lastIndex } from "#raft/log.ts";
+import { propose, proposeConfiguration } from "#raft/propose.ts";
+import { peersOf, type Raft } from "#raft/raft.ts";
+import { requestRead } from "#raft/read-index.ts";
 import type { DiskSpace } from "./disk-space.ts";
 import type { Call, MemberChange } from "./encoding/call-codec.ts";
 import { encodeEnvelope } from "./encoding/envelope.ts";

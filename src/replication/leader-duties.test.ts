@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type TrioVoter, VoterTrio } from "../../test/support/replication/voter-trio.ts";
-import { type Revision, RevisionUnavailableError, revision } from "../store/types.ts";
+import { type Revision, RevisionUnavailableError, revision } from "#store/types.ts";
+import { type TrioVoter, VoterTrio } from "#test/support/replication/voter-trio.ts";
 import { planCompaction, RevisionTimes } from "./leader-duties.ts";
 
 describe("planCompaction", () => {

@@ -1,11 +1,11 @@
 /** The leader's own proposals: promotes learners that have caught up to voters, and compacts old history. */
-import { lastIndex } from "../raft/log.ts";
-import type { Peer } from "../raft/message.ts";
-import type { Progress } from "../raft/progress.ts";
-import { propose, proposeConfiguration } from "../raft/propose.ts";
-import { peersOf, type Raft } from "../raft/raft.ts";
-import { encodeCommand } from "../store/command.ts";
-import { type Command, type Revision, revision } from "../store/types.ts";
+import { lastIndex } from "#raft/log.ts";
+import type { Peer } from "#raft/message.ts";
+import type { Progress } from "#raft/progress.ts";
+import { propose, proposeConfiguration } from "#raft/propose.ts";
+import { peersOf, type Raft } from "#raft/raft.ts";
+import { encodeCommand } from "#store/command.ts";
+import { type Command, type Revision, revision } from "#store/types.ts";
 import { encodeEnvelope } from "./encoding/envelope.ts";
 import { promoteLearner } from "./membership.ts";
 

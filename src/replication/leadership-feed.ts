@@ -1,5 +1,5 @@
 /** Tells listeners which voter leads, and aborts a leader's signal as soon as its term ends. */
-import type { Raft } from "../raft/raft.ts";
+import type { Raft } from "#raft/raft.ts";
 import type { Leadership, Member } from "./ports.ts";
 
 export type LeadershipView =

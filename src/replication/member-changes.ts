@@ -1,5 +1,5 @@
 /** Changes of the membership requested on this voter, until the applied configuration contains them. */
-import type { Peer } from "../raft/message.ts";
+import type { Peer } from "#raft/message.ts";
 import { abortablePromise, type Settle } from "./abortable-promise.ts";
 import type { MemberChange } from "./encoding/call-codec.ts";
 import { isInEffect } from "./membership.ts";

@@ -1,6 +1,6 @@
 /** Tells the transport and the listeners which voters there are and at which addresses. */
-import type { Peer } from "../raft/message.ts";
-import { peersOf, type Raft } from "../raft/raft.ts";
+import type { Peer } from "#raft/message.ts";
+import { peersOf, type Raft } from "#raft/raft.ts";
 import type { MemberChange } from "./encoding/call-codec.ts";
 import { encodePeerContext, memberOf, parseContext } from "./membership.ts";
 import type { Member, VoterId, VoterTransport } from "./ports.ts";

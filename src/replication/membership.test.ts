@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { seededRandom } from "../lib/random.ts";
-import type { Entry, Peer } from "../raft/message.ts";
-import { createRaft, defaultRaftTuning } from "../raft/raft.ts";
-import { becomeCandidate, becomeLeader } from "../raft/role.ts";
+import { seededRandom } from "#lib/random.ts";
+import type { Entry, Peer } from "#raft/message.ts";
+import { createRaft, defaultRaftTuning } from "#raft/raft.ts";
+import { becomeCandidate, becomeLeader } from "#raft/role.ts";
 import { memberProgress } from "./membership.ts";
 
 it("a new leader has heard only members that have answered it", () => {

@@ -1,10 +1,10 @@
 /** Converts between the fleet's members and Raft's peers, and computes changed configurations. */
 import { z } from "zod";
-import { unreachable } from "../lib/assert.ts";
-import { jsonAs } from "../lib/parse-json.ts";
-import { lastIndex } from "../raft/log.ts";
-import type { Peer } from "../raft/message.ts";
-import type { Raft } from "../raft/raft.ts";
+import { unreachable } from "#lib/assert.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { lastIndex } from "#raft/log.ts";
+import type { Peer } from "#raft/message.ts";
+import type { Raft } from "#raft/raft.ts";
 import type { MemberChange } from "./encoding/call-codec.ts";
 import type { Member, MemberProgress, VoterId } from "./ports.ts";
 

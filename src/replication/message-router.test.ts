@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { createLog } from "../raft/log.ts";
+import { createLog } from "#raft/log.ts";
 import { hasLostAcknowledged } from "./message-router.ts";
 
 const held = createLog({ index: 4, term: 2 }, [{ index: 5, term: 2, type: "noop" }]);

@@ -1,8 +1,8 @@
 /** Decodes the messages of other voters and passes each to the part of this voter that handles it. */
-import { unreachable } from "../lib/assert.ts";
-import { lastIndex } from "../raft/log.ts";
-import type { Message } from "../raft/message.ts";
-import type { Raft } from "../raft/raft.ts";
+import { unreachable } from "#lib/assert.ts";
+import { lastIndex } from "#raft/log.ts";
+import type { Message } from "#raft/message.ts";
+import type { Raft } from "#raft/raft.ts";
 import { type Call, decodeCall } from "./encoding/call-codec.ts";
 import { decodeMessage } from "./encoding/message-codec.ts";
 import type { LeaderCalls } from "./leader-calls.ts";

@@ -1,12 +1,12 @@
 /** Starts one voter from its disk. */
-import { assert } from "../lib/assert.ts";
-import type { Clock } from "../lib/clock.ts";
-import type { Logger } from "../lib/logger.ts";
-import type { MetricRegistry } from "../lib/metrics.ts";
-import type { Random } from "../lib/random.ts";
-import { createRaft, votersOf } from "../raft/raft.ts";
-import type { StateBackend } from "../store/state-backend.ts";
-import { StateMachine } from "../store/state-machine.ts";
+import { assert } from "#lib/assert.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { MetricRegistry } from "#lib/metrics.ts";
+import type { Random } from "#lib/random.ts";
+import { createRaft, votersOf } from "#raft/raft.ts";
+import type { StateBackend } from "#store/state-backend.ts";
+import { StateMachine } from "#store/state-machine.ts";
 import { Applier } from "./applier.ts";
 import { DiskSpace } from "./disk-space.ts";
 import type { Disk } from "./log/disk.ts";

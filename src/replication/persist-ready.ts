@@ -1,6 +1,6 @@
 /** Writes Raft's `Ready` to disk, in an order that leaves a consistent voter after a crash between any two writes. */
-import type { EntryPosition } from "../raft/message.ts";
-import type { Ready } from "../raft/ready.ts";
+import type { EntryPosition } from "#raft/message.ts";
+import type { Ready } from "#raft/ready.ts";
 import type { Applier } from "./applier.ts";
 import type { SegmentLog } from "./log/segment-log.ts";
 

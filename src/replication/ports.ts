@@ -1,9 +1,9 @@
 /** The replicated store as the rest of a voter uses it, and the transport between voters that it needs. */
 
-import type { Brand } from "../lib/brand.ts";
-import { UsageError } from "../lib/errors.ts";
-import { resetKeepingData } from "../lib/reset-advice.ts";
-import type { Revision, StoreReader, Txn, TxnResult } from "../store/types.ts";
+import type { Brand } from "#lib/brand.ts";
+import { UsageError } from "#lib/errors.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
+import type { Revision, StoreReader, Txn, TxnResult } from "#store/types.ts";
 
 /**
  * `<node>.<8 hex digits>`, made when a board becomes a voter. After the loss of its disk the id is never used again.

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { revision, type TxnResult } from "../store/types.ts";
+import { revision, type TxnResult } from "#store/types.ts";
 import { NoLeaderError, OutcomeUnknownError } from "./ports.ts";
 import { Proposals } from "./proposals.ts";
 

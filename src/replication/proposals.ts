@@ -5,7 +5,7 @@
  * once. So the log decides its outcome. The proposal is applied, or an entry of a later term is, which rules it out.
  * The outcome stays unknown only if a snapshot hides that part of the log, or if the time is up.
  */
-import type { TxnResult } from "../store/types.ts";
+import type { TxnResult } from "#store/types.ts";
 import { abortablePromise, type Settle } from "./abortable-promise.ts";
 import type { NumberedCommand } from "./encoding/call-codec.ts";
 import type { ProposalId } from "./encoding/envelope.ts";

@@ -1,10 +1,10 @@
 /** Carries out Raft's decisions: persists, then sends, then applies. Makes checkpoints and cuts the log behind them. */
-import { assert } from "../lib/assert.ts";
-import type { Clock } from "../lib/clock.ts";
-import { type Logger, silentLogger } from "../lib/logger.ts";
-import { suspectLeader } from "../raft/election.ts";
-import type { EntryPosition, Message, Snapshot } from "../raft/message.ts";
-import { peersOf, type Raft } from "../raft/raft.ts";
+import { assert } from "#lib/assert.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type Logger, silentLogger } from "#lib/logger.ts";
+import { suspectLeader } from "#raft/election.ts";
+import type { EntryPosition, Message, Snapshot } from "#raft/message.ts";
+import { peersOf, type Raft } from "#raft/raft.ts";
 import {
   markPersisted,
   type Ready,
@@ -13,10 +13,10 @@ import {
   takeReady,
   takeSnapshotRequests,
   takeUrgent,
-} from "../raft/ready.ts";
-import { broadcastCommit, sendSnapshot } from "../raft/replication.ts";
-import { step } from "../raft/step.ts";
-import { tick, ticksToEffect } from "../raft/tick.ts";
+} from "#raft/ready.ts";
+import { broadcastCommit, sendSnapshot } from "#raft/replication.ts";
+import { step } from "#raft/step.ts";
+import { tick, ticksToEffect } from "#raft/tick.ts";
 import type { Applied, Applier } from "./applier.ts";
 import type { DiskSpace } from "./disk-space.ts";
 import { encodeMessage } from "./encoding/message-codec.ts";

@@ -1,6 +1,6 @@
 /** An idle fleet writes nothing, so a voter that comes back may have nothing to apply: it reads all the same. */
 import { afterEach, expect, it } from "vitest";
-import { type TrioVoter, VoterTrio } from "../../test/support/replication/voter-trio.ts";
+import { type TrioVoter, VoterTrio } from "#test/support/replication/voter-trio.ts";
 
 const trio = new VoterTrio({});
 

@@ -1,12 +1,12 @@
 /** One voter as the rest of its process uses it: reads the applied state, and writes through the leader, wherever it is. */
 
-import { assert } from "../lib/assert.ts";
-import type { Clock } from "../lib/clock.ts";
-import type { Logger } from "../lib/logger.ts";
-import type { EntryPosition } from "../raft/message.ts";
-import { peersOf, type Raft, votersOf } from "../raft/raft.ts";
-import { encodeCommand, isCommand } from "../store/command.ts";
-import type { Command, StoreReader, Txn, TxnResult } from "../store/types.ts";
+import { assert } from "#lib/assert.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { EntryPosition } from "#raft/message.ts";
+import { peersOf, type Raft, votersOf } from "#raft/raft.ts";
+import { encodeCommand, isCommand } from "#store/command.ts";
+import type { Command, StoreReader, Txn, TxnResult } from "#store/types.ts";
 import type { Applied, Applier } from "./applier.ts";
 import type { DiskSpace } from "./disk-space.ts";
 import { DiskPressure } from "./disk-space.ts";

@@ -1,10 +1,10 @@
 /** Sends this voter's proposals, reads and membership changes to the current leader, and settles them from the log. */
-import { assert } from "../lib/assert.ts";
-import type { EntryPosition, Peer } from "../raft/message.ts";
-import { propose } from "../raft/propose.ts";
-import type { Raft } from "../raft/raft.ts";
-import { requestRead } from "../raft/read-index.ts";
-import type { TxnResult } from "../store/types.ts";
+import { assert } from "#lib/assert.ts";
+import type { EntryPosition, Peer } from "#raft/message.ts";
+import { propose } from "#raft/propose.ts";
+import type { Raft } from "#raft/raft.ts";
+import { requestRead } from "#raft/read-index.ts";
+import type { TxnResult } from "#store/types.ts";
 import type { Applied } from "./applier.ts";
 import type { Call, MemberChange, NumberedCommand } from "./encoding/call-codec.ts";
 import { encodeEnvelope } from "./encoding/envelope.ts";

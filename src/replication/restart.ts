@@ -1,6 +1,6 @@
 /** Joins the log and the state at a start, and refuses if they do not fit together. */
-import type { Peer, PeerId } from "../raft/message.ts";
-import type { RestoredState } from "../raft/raft.ts";
+import type { Peer, PeerId } from "#raft/message.ts";
+import type { RestoredState } from "#raft/raft.ts";
 import type { Applier } from "./applier.ts";
 import type { ReplayedLog } from "./log/replayed-log.ts";
 import type { SegmentLog } from "./log/segment-log.ts";

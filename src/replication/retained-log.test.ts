@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { expect, it } from "vitest";
-import { VoterTrio } from "../../test/support/replication/voter-trio.ts";
-import { totalBytes } from "../raft/message.ts";
+import { totalBytes } from "#raft/message.ts";
+import { VoterTrio } from "#test/support/replication/voter-trio.ts";
 
 it("a start loads no more old entries than the voter had room for in memory", async () => {
   const windowBytesMax = 40_000;

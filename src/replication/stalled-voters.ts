@@ -4,7 +4,7 @@
  * A voter that has stalled once tells the voters that it hears from. When it falls silent, they probe its machine, and
  * Raft waits for it while the machine answers. Other voters get the usual timeouts. Only timeouts depend on this.
  */
-import type { Raft } from "../raft/raft.ts";
+import type { Raft } from "#raft/raft.ts";
 import type { VoterId, VoterTransport } from "./ports.ts";
 import type { SendCall } from "./requests.ts";
 import type { ReplicationTuning } from "./tuning.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { VoterTrio } from "../../test/support/replication/voter-trio.ts";
-import type { MemoryDisk } from "../../test/support/store/memory-state-backend.ts";
-import { changeInventory, computeInventory } from "../store/inventory.ts";
-import { headerKey, headerText, parseHeader, parseState, stateKey, stateOperation, valueKey } from "../store/layout.ts";
-import { overlayValue, putVersion } from "../store/version.ts";
+import { changeInventory, computeInventory } from "#store/inventory.ts";
+import { headerKey, headerText, parseHeader, parseState, stateKey, stateOperation, valueKey } from "#store/layout.ts";
+import { overlayValue, putVersion } from "#store/version.ts";
+import { VoterTrio } from "#test/support/replication/voter-trio.ts";
+import type { MemoryDisk } from "#test/support/store/memory-state-backend.ts";
 import { DamagedVoterError } from "./ports.ts";
 import { isContradicted } from "./state-agreement.ts";
 

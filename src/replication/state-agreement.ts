@@ -5,8 +5,8 @@
  * Reports may be lost. A voter that reaches an entry late gets answers from the voters whose digests differ.
  */
 
-import { forgetOldest } from "../lib/forget-oldest.ts";
-import type { Logger } from "../lib/logger.ts";
+import { forgetOldest } from "#lib/forget-oldest.ts";
+import type { Logger } from "#lib/logger.ts";
 import { DamagedVoterError, type VoterId } from "./ports.ts";
 
 /** The digest of a voter's state after the entry at `index` is applied. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { TickTimer } from "./tick-timer.ts";
 
 /** Ticks of 100 ms, of which the next `toEffect` matters. */

@@ -2,7 +2,7 @@
  * A timer with ticks of equal length. It delays ticks that have no effect until the next one that may have one, so that
  * an idle voter wakes up less often.
  */
-import type { Clock } from "../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 
 export interface TickTimerOptions {
   readonly clock: Clock;

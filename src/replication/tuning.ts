@@ -1,7 +1,7 @@
 /** All tuning of a voter. The defaults suit boards with SD cards on one network. */
 
-import { lifetimes } from "../lib/lifetimes.ts";
-import { defaultRaftTuning, type RaftTuning } from "../raft/raft.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { defaultRaftTuning, type RaftTuning } from "#raft/raft.ts";
 import { defaultSegmentLogTuning, type SegmentLogTuning } from "./log/segment-supply.ts";
 
 export interface ReplicationTuning {

@@ -1,8 +1,8 @@
 /** The metrics of a voter. `docs/design/metrics.md` documents every name. */
 
-import type { Clock } from "../lib/clock.ts";
-import { type Counter, type Histogram, MetricRegistry } from "../lib/metrics.ts";
-import type { Raft } from "../raft/raft.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type Counter, type Histogram, MetricRegistry } from "#lib/metrics.ts";
+import type { Raft } from "#raft/raft.ts";
 import type { Disk } from "./log/disk.ts";
 import { MeasuredDisk } from "./log/measured-disk.ts";
 import type { ReplicatedStore } from "./ports.ts";

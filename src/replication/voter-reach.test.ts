@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../test/support/lib/virtual-clock.ts";
-import { VoterTrio } from "../../test/support/replication/voter-trio.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { VoterTrio } from "#test/support/replication/voter-trio.ts";
 import { type Member, NoMajorityError, type VoterId } from "./ports.ts";
 import { VoterReach } from "./voter-reach.ts";
 

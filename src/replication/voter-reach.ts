@@ -2,7 +2,7 @@
  * Finds the missing voters while there is no leader. Each voter then exchanges pre-votes with all others once per
  * election timeout, so a silent voter is unreachable.
  */
-import type { Clock } from "../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { type Member, NoMajorityError, type VoterId } from "./ports.ts";
 
 export class VoterReach {

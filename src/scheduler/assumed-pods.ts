@@ -1,7 +1,7 @@
 /**
  * Pods that this scheduler has bound but the cache does not show as bound yet. They already use resources of their boards.
  */
-import type { Pod } from "../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 
 interface Board {
   /** The pods assumed to be on the board, by uid. */

@@ -1,10 +1,10 @@
 /** The input of filters and scores: a pod to be scheduled, a board, and the pods on that board. */
-import type { Node } from "../api/kinds/node.ts";
-import type { PersistentVolume } from "../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
-import type { NamespaceLabels } from "../api/rules/scheduling/other-pods.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import type { NamespaceLabels } from "#api/rules/scheduling/other-pods.ts";
 
 export interface Candidate {
   readonly node: Node;

@@ -1,14 +1,14 @@
 /** Finds the volumes of a pod's claims, or the reason why the pod must wait for them. */
 
-import type { PersistentVolume } from "../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import { isPodFinished } from "../api/kinds/pod-state.ts";
-import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
-import { claimsOfPod, findClaimOwnerProblem, holdsClaim, listPerBoardClaims } from "../api/pod-claims.ts";
-import { dataSourceOf } from "../api/rules/volumes/data-source.ts";
-import { explainUnboundClaim, volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
-import { holdAnnotation, selectedNodeAnnotation } from "../api/volume-names.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { claimsOfPod, findClaimOwnerProblem, holdsClaim, listPerBoardClaims } from "#api/pod-claims.ts";
+import { dataSourceOf } from "#api/rules/volumes/data-source.ts";
+import { explainUnboundClaim, volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { holdAnnotation, selectedNodeAnnotation } from "#api/volume-names.ts";
 import type { NewVolume } from "./candidate.ts";
 
 export interface ClaimLookup {

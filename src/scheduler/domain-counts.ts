@@ -2,8 +2,8 @@
  * Counts pods by topology domain. All boards with the same value of a label form one domain: a room, a rack, or a
  * single board.
  */
-import type { Node } from "../api/kinds/node.ts";
-import { ownValue } from "../lib/own-value.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 export class DomainCounts {
   readonly #byKey = new Map<string, Map<string, number>>();

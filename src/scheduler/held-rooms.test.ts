@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { SmallFleet } from "../../test/support/boards/small-fleet.ts";
-import { nodeResource } from "../api/kinds/node.ts";
-import { type Pod, podResource } from "../api/kinds/pod.ts";
-import { isPodActive } from "../api/kinds/pod-state.ts";
-import { findCondition } from "../api/meta/condition.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 
 const memory = { resources: { requests: { memory: "600Mi" } } };
 const hostPort = (port: number) => ({ ports: [{ containerPort: port, hostPort: port }] });

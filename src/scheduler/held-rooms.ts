@@ -2,22 +2,22 @@
  * Keeps the room of a pod that has ended for its successor (`docs/design/controllers.md`). A room is what the old pod
  * had, so holding it takes nothing from other pods.
  */
-import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../api/kinds/apps/stateful-set.ts";
-import { isNodeReady, type Node, nodeResource } from "../api/kinds/node.ts";
-import { type Pod, podResource } from "../api/kinds/pod.ts";
-import { isPodActive, isPodFinished } from "../api/kinds/pod-state.ts";
-import { affectsPlacement } from "../api/rules/daemon-set/placement.ts";
-import { podOwner } from "../api/rules/pod-owner.ts";
-import { hasHostPortConflict } from "../api/rules/scheduling/host-port-conflict.ts";
-import { hasSpace } from "../api/rules/scheduling/shortages.ts";
-import { done, type Outcome } from "../client/controller.ts";
-import type { ControllerContext } from "../client/controller-context.ts";
-import { type Watch, watch } from "../client/define-controller.ts";
-import type { Change, Informer } from "../client/informer.ts";
-import type { Index } from "../client/object-cache.ts";
-import type { Clock } from "../lib/clock.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodActive, isPodFinished } from "#api/kinds/pod-state.ts";
+import { affectsPlacement } from "#api/rules/daemon-set/placement.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { hasHostPortConflict } from "#api/rules/scheduling/host-port-conflict.ts";
+import { hasSpace } from "#api/rules/scheduling/shortages.ts";
+import { done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { type Watch, watch } from "#client/define-controller.ts";
+import type { Change, Informer } from "#client/informer.ts";
+import type { Index } from "#client/object-cache.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { AssumedPods } from "./assumed-pods.ts";
 import type { Candidate } from "./candidate.ts";
 import { priorityOf } from "./preemption.ts";

@@ -1,6 +1,6 @@
 /** The volumes that a board would have to create for a pod's claims. */
-import type { Node } from "../api/kinds/node.ts";
-import { findBestVolume, storageBytes } from "../api/rules/volumes/matching-volume.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { findBestVolume, storageBytes } from "#api/rules/volumes/matching-volume.ts";
 import type { NewVolume, UnboundClaims } from "./candidate.ts";
 
 /** Returns the unbound claims that need a new volume on this board, because no free volume matches. */

@@ -1,5 +1,5 @@
 /** Tracks the boards that are reserved for pods while preempted pods terminate there. */
-import type { Pod } from "../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import { priorityOf } from "./preemption.ts";
 
 export class Nominations {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { makeNode, makePod } from "../../test/support/client/objects.ts";
-import type { Pod } from "../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { makeNode, makePod } from "#test/support/client/objects.ts";
 import { planPlacement } from "./plan.ts";
 
 const host = "kubernetes.io/hostname";

@@ -1,8 +1,8 @@
 /** Whether the placement of a pod depends on other pods, and which changes of other pods may allow it. */
-import type { Pod } from "../api/kinds/pod.ts";
-import { isPodFinished } from "../api/kinds/pod-state.ts";
-import type { Change } from "../client/informer.ts";
-import { sameJson } from "../lib/same-json.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { Change } from "#client/informer.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 /** Whether the pod's placement depends on where other pods run. */
 export function hasRulesAboutPods({ spec }: Pod): boolean {

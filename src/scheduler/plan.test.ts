@@ -1,12 +1,12 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "../../test/support/client/objects.ts";
-import type { Node } from "../api/kinds/node.ts";
-import type { PersistentVolume } from "../api/kinds/persistent-volume.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
-import { demandOfAll, nodeAllocatable } from "../api/rules/scheduling/resource-demand.ts";
-import { readRestoreRequest } from "../capabilities/backups/contract/restoring.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { demandOfAll, nodeAllocatable } from "#api/rules/scheduling/resource-demand.ts";
+import { readRestoreRequest } from "#capabilities/backups/contract/restoring.ts";
+import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "#test/support/client/objects.ts";
 import { resolvePodClaims } from "./claims.ts";
 import { planPlacement } from "./plan.ts";
 

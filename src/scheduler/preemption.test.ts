@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { makeNode, makePod } from "../../test/support/client/objects.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import { podDisruptionBudgetResource } from "../api/kinds/policy/pod-disruption-budget.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { podDisruptionBudgetResource } from "#api/kinds/policy/pod-disruption-budget.ts";
+import { makeNode, makePod } from "#test/support/client/objects.ts";
 import { planPreemption } from "./preemption.ts";
 
 /** Boards have four processors. */

@@ -1,8 +1,8 @@
 /** Chooses the pods to end so that a more important pod can run. Pure; follows Kubernetes' default preemption. */
-import type { Pod } from "../api/kinds/pod.ts";
-import type { PodDisruptionBudget } from "../api/kinds/policy/pod-disruption-budget.ts";
-import { affectsScheduling } from "../api/rules/scheduling/other-pods.ts";
-import { matchesLabelSelector } from "../api/selectors/label-selector.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodDisruptionBudget } from "#api/kinds/policy/pod-disruption-budget.ts";
+import { affectsScheduling } from "#api/rules/scheduling/other-pods.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
 import type { Candidate, Placement } from "./candidate.ts";
 import { fitsOnBoard } from "./plan.ts";
 

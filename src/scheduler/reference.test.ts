@@ -1,13 +1,13 @@
 /** The scheduler's decisions for any small fleet, compared with a reference that asks every pod about every other. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { makeNode, makePod } from "../../test/support/client/objects.ts";
+import { makeNode, makePod } from "#test/support/client/objects.ts";
 import {
   possibleBoards,
   type SimpleBoard,
   type SimplePod,
   type Term,
-} from "../../test/support/scheduler/reference-scheduler.ts";
+} from "#test/support/scheduler/reference-scheduler.ts";
 import { planPlacement } from "./plan.ts";
 
 const hostname = "kubernetes.io/hostname";

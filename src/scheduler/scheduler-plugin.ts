@@ -1,9 +1,9 @@
 /** The scheduler's extension point for capabilities. The scheduler calls its plugins in their order. */
 
-import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import type { AnyResource } from "../api/resource.ts";
-import type { Watch } from "../client/define-controller.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { Watch } from "#client/define-controller.ts";
 import type { Candidate, Filter, Score } from "./candidate.ts";
 
 export interface SchedulerPlugin {

@@ -1,17 +1,17 @@
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
-import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
-import { SmallFleet } from "../../test/support/boards/small-fleet.ts";
-import { makeNode, makePod } from "../../test/support/client/objects.ts";
-import { ApiError } from "../api/api-error.ts";
-import { eventResource } from "../api/kinds/event.ts";
-import { nodeResource } from "../api/kinds/node.ts";
-import { type Pod, podResource } from "../api/kinds/pod.ts";
-import { priorityClassResource } from "../api/kinds/scheduling/priority-class.ts";
-import { ApiClient } from "../client/api-client.ts";
-import { SharedInformers } from "../client/shared-informers.ts";
-import { runControllers } from "../controllers/start-controllers.ts";
-import { silentLogger } from "../lib/logger.ts";
-import { seededRandom } from "../lib/random.ts";
+import { ApiError } from "#api/api-error.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { priorityClassResource } from "#api/kinds/scheduling/priority-class.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeNode, makePod } from "#test/support/client/objects.ts";
 import { schedulerController } from "./scheduler.ts";
 
 describe("pods that wait for a board", () => {

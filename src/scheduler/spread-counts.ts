@@ -1,11 +1,11 @@
 /** Counts the pods that one spread constraint selects, by topology domain. */
-import type { TopologySpreadConstraint } from "../api/kinds/affinity.ts";
-import type { Node } from "../api/kinds/node.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import { matchesNodeSelectorAndAffinity } from "../api/rules/scheduling/node-affinity.ts";
-import { countsForSpread } from "../api/rules/scheduling/other-pods.ts";
-import { toleratesTaints } from "../api/rules/scheduling/taints.ts";
-import { ownValue } from "../lib/own-value.ts";
+import type { TopologySpreadConstraint } from "#api/kinds/affinity.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import { countsForSpread } from "#api/rules/scheduling/other-pods.ts";
+import { toleratesTaints } from "#api/rules/scheduling/taints.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Candidate } from "./candidate.ts";
 import { DomainCounts } from "./domain-counts.ts";
 

@@ -1,13 +1,13 @@
 /** Tells which pods succeed each other, and whether a workload still wants the successor of a pod. Pure. */
-import type { DaemonSet } from "../api/kinds/apps/daemon-set.ts";
-import type { Deployment } from "../api/kinds/apps/deployment.ts";
-import type { StatefulSet } from "../api/kinds/apps/stateful-set.ts";
-import type { Node } from "../api/kinds/node.ts";
-import type { Pod } from "../api/kinds/pod.ts";
-import { controllerOf } from "../api/meta/owner.ts";
-import { decidePlacement } from "../api/rules/daemon-set/placement.ts";
-import { podOwner } from "../api/rules/pod-owner.ts";
-import { matchesNodeSelectorAndAffinity } from "../api/rules/scheduling/node-affinity.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { decidePlacement } from "#api/rules/daemon-set/placement.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
 
 export type Workload = DaemonSet | Deployment | StatefulSet;
 

@@ -3,7 +3,7 @@
  * it.
  */
 import { crc32 } from "node:zlib";
-import { lifetimes } from "../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { damagedStateError, valueKey } from "./layout.ts";
 import type { StateBackend } from "./state-backend.ts";
 import { overlayValue, type Version } from "./version.ts";

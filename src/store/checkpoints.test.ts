@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { DrivenMachine, put } from "../../test/support/store/driven-machine.ts";
-import { MemoryDisk, MemoryStateBackend } from "../../test/support/store/memory-state-backend.ts";
+import { DrivenMachine, put } from "#test/support/store/driven-machine.ts";
+import { MemoryDisk, MemoryStateBackend } from "#test/support/store/memory-state-backend.ts";
 import { AppliedState } from "./applied-state.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { parseState } from "./layout.ts";

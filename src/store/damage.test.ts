@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { DrivenMachine } from "../../test/support/store/driven-machine.ts";
-import type { MemoryDisk } from "../../test/support/store/memory-state-backend.ts";
-import { TerminalError } from "../lib/errors.ts";
+import { TerminalError } from "#lib/errors.ts";
+import { DrivenMachine } from "#test/support/store/driven-machine.ts";
+import type { MemoryDisk } from "#test/support/store/memory-state-backend.ts";
 
 const a1 = "0000000000000001.00000";
 

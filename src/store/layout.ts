@@ -9,9 +9,9 @@
  */
 
 import { z } from "zod";
-import { TerminalError } from "../lib/errors.ts";
-import { parseJsonOrUndefined } from "../lib/parse-json.ts";
-import { resetKeepingData } from "../lib/reset-advice.ts";
+import { TerminalError } from "#lib/errors.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
 import type { BackendEntry, BackendOperation, BackendRange } from "./state-backend.ts";
 import { type Revision, revision } from "./types.ts";
 import type { Version } from "./version.ts";

@@ -1,6 +1,6 @@
 /** Compresses values of the overlay together. The versions of an object differ little, so they shrink to about a tenth. */
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { assert } from "../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 
 export interface PackedValue {
   unpack(): string;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { DrivenMachine } from "../../test/support/store/driven-machine.ts";
-import { MemoryDisk } from "../../test/support/store/memory-state-backend.ts";
+import { DrivenMachine } from "#test/support/store/driven-machine.ts";
+import { MemoryDisk } from "#test/support/store/memory-state-backend.ts";
 import { SnapshotRefusedError } from "./snapshot-codec.ts";
 
 const keys = Array.from({ length: 3000 }, (_, at) => `/${at}`);

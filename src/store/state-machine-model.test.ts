@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, it } from "vitest";
-import { MemoryDisk, MemoryStateBackend } from "../../test/support/store/memory-state-backend.ts";
-import { modelProperty } from "../../test/support/store/state-machine-model.ts";
+import { MemoryDisk, MemoryStateBackend } from "#test/support/store/memory-state-backend.ts";
+import { modelProperty } from "#test/support/store/state-machine-model.ts";
 
 describe("StateMachine over memory", () => {
   it("agrees with the naive store over any history", async () => {

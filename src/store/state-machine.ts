@@ -5,8 +5,8 @@
  * when the log is replayed from `durableIndex` on. So the log may be cut up to `durableIndex`, and no further.
  */
 
-import { assert, unreachable } from "../lib/assert.ts";
-import type { Clock } from "../lib/clock.ts";
+import { assert, unreachable } from "#lib/assert.ts";
+import type { Clock } from "#lib/clock.ts";
 import { AppliedReader } from "./applied-reader.ts";
 import { AppliedState } from "./applied-state.ts";
 import { Checkpoints } from "./checkpoints.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { DrivenMachine, put } from "../../test/support/store/driven-machine.ts";
+import { DrivenMachine, put } from "#test/support/store/driven-machine.ts";
 import { revision, type Txn, type TxnResult } from "./types.ts";
 
 interface Case {

@@ -1,6 +1,6 @@
 /** The store's interface: keys with several versions, one revision counter, transactions and ordered watches. */
-import type { Brand } from "../lib/brand.ts";
-import type { Clock } from "../lib/clock.ts";
+import type { Brand } from "#lib/brand.ts";
+import type { Clock } from "#lib/clock.ts";
 
 /** Number of transactions that changed the store; the API's `resourceVersion`. The empty store has revision 0. */
 export type Revision = Brand<number, "Revision">;

@@ -1,5 +1,5 @@
 /** The index of all versions of all keys, without their values. The state machine keeps it in memory. */
-import { assert } from "../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { addToInventory, changeInventory, computeInventory, type Inventory } from "./inventory.ts";
 import { binarySearch, SortedKeys } from "./sorted-keys.ts";
 import { type Revision, RevisionUnavailableError, revision, type StoreKey } from "./types.ts";

@@ -3,8 +3,8 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { DrivenMachine } from "../../test/support/store/driven-machine.ts";
-import { NaiveStore } from "../../test/support/store/naive-store.ts";
+import { DrivenMachine } from "#test/support/store/driven-machine.ts";
+import { NaiveStore } from "#test/support/store/naive-store.ts";
 import {
   type Command,
   type Mutation,

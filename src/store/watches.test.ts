@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { DrivenMachine, put } from "../../test/support/store/driven-machine.ts";
-import { WatchCollector } from "../../test/support/store/watch-collector.ts";
+import { DrivenMachine, put } from "#test/support/store/driven-machine.ts";
+import { WatchCollector } from "#test/support/store/watch-collector.ts";
 import { RevisionUnavailableError, revision, SlowWatcherError } from "./types.ts";
 
 const start = revision(0);

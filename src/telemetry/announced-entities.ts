@@ -4,8 +4,8 @@
  * measurement does not prove that they are gone.
  */
 import { z } from "zod";
-import { jsonAs } from "../lib/parse-json.ts";
-import { sameJson } from "../lib/same-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { updateEntityPrefix } from "./topics/discovery.ts";
 
 export interface DiscoveryMessage {

@@ -1,38 +1,35 @@
 /** The fleet's workloads with their verdicts and addresses, from informers. */
 
-import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../api/kinds/apps/deployment.ts";
-import { replicaSetResource } from "../api/kinds/apps/replica-set.ts";
-import { statefulSetResource } from "../api/kinds/apps/stateful-set.ts";
-import {
-  autoscalerResource,
-  type HorizontalPodAutoscaler,
-} from "../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import { cronJobResource } from "../api/kinds/batch/cron-job.ts";
-import { jobResource } from "../api/kinds/batch/job.ts";
-import { ingressResource } from "../api/kinds/networking/ingress.ts";
-import type { Node } from "../api/kinds/node.ts";
-import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../api/kinds/pod.ts";
-import { serviceResource } from "../api/kinds/service.ts";
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import { controllerOf } from "../api/meta/owner.ts";
-import { claimsOfPod } from "../api/pod-claims.ts";
-import { createSiblingTest } from "../api/rules/applications/application-name.ts";
-import { findGroup } from "../api/rules/applications/application-ref.ts";
-import { hasStopOrder } from "../api/rules/container-order.ts";
-import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
-import { readBoardPins } from "../api/rules/daemon-set/board-pins.ts";
-import { templateHash } from "../api/rules/daemon-set/template-hash.ts";
-import { revisionKey, templateHashLabel } from "../api/rules/deployment/names.ts";
-import { podOwner } from "../api/rules/pod-owner.ts";
-import { stoppedLabel } from "../api/rules/stopped-workload.ts";
-import { hasEarlierRevision } from "../api/rules/workload-revisions.ts";
-import type { Informer } from "../client/informer.ts";
-import { objectKey } from "../client/object-cache.ts";
-import type { SharedInformers } from "../client/shared-informers.ts";
-import { countVersions } from "../protocol/telemetry/running-versions.ts";
-import type { RolloutTelemetry, RunningVersion, WorkloadTelemetry } from "../protocol/telemetry/workload-telemetry.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { autoscalerResource, type HorizontalPodAutoscaler } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { ingressResource } from "#api/kinds/networking/ingress.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { createSiblingTest } from "#api/rules/applications/application-name.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { revisionKey, templateHashLabel } from "#api/rules/deployment/names.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { stoppedLabel } from "#api/rules/stopped-workload.ts";
+import { hasEarlierRevision } from "#api/rules/workload-revisions.ts";
+import type { Informer } from "#client/informer.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import { countVersions } from "#protocol/telemetry/running-versions.ts";
+import type { RolloutTelemetry, RunningVersion, WorkloadTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import { applicationAddresses } from "./topics/addresses.ts";
 import { autoscalerTelemetry } from "./topics/autoscaler.ts";
 import { type DaemonSetView, daemonSetTelemetry, type TargetBoards } from "./topics/daemon-set.ts";

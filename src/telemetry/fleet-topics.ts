@@ -1,29 +1,24 @@
 /** The current payload of each topic of the fleet, from informers and from boards' measurements. */
 
-import { configMapResource } from "../api/kinds/config-map.ts";
-import { nodeResource } from "../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
-import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../api/kinds/pod.ts";
-import { storageClassResource } from "../api/kinds/storage/storage-class.ts";
-import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
-import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
-import { parseVoterOnlyRecord, voterOnlyRecordName } from "../api/rules/voter-only.ts";
-import { boardLabel } from "../api/volume-names.ts";
-import { objectKey } from "../client/object-cache.ts";
-import type { SharedInformers } from "../client/shared-informers.ts";
-import type { Clock } from "../lib/clock.ts";
-import { epochMs } from "../lib/dates.ts";
-import { nodeOfVoter } from "../lib/voter-id.ts";
-import type { VolumeUse } from "../protocol/telemetry/carriers.ts";
-import { type Attention, withoutLogLines } from "../protocol/telemetry/news.ts";
-import {
-  type NodeTopicName,
-  nodeTopicNames,
-  type TelemetryTopic,
-  telemetryTopic,
-} from "../protocol/telemetry/topics.ts";
-import type { ClaimTelemetry, PodTelemetry } from "../protocol/telemetry/workload-telemetry.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { parseVoterOnlyRecord, voterOnlyRecordName } from "#api/rules/voter-only.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { nodeOfVoter } from "#lib/voter-id.ts";
+import type { VolumeUse } from "#protocol/telemetry/carriers.ts";
+import { type Attention, withoutLogLines } from "#protocol/telemetry/news.ts";
+import { type NodeTopicName, nodeTopicNames, type TelemetryTopic, telemetryTopic } from "#protocol/telemetry/topics.ts";
+import type { ClaimTelemetry, PodTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import { Applications } from "./applications.ts";
 import type { Attentions } from "./attention/attention-watch.ts";
 import type { TroubleView } from "./attention/plan.ts";

@@ -1,10 +1,10 @@
 /** Publishes events as they happen. Earlier events are available from the API. */
-import { type Event, eventResource } from "../api/kinds/event.ts";
-import type { ApiClient } from "../client/api-client.ts";
-import type { Environment } from "../client/controller.ts";
-import { type BackoffLimits, backoffMs } from "../lib/backoff.ts";
-import { delay } from "../lib/clock.ts";
-import { messageOf } from "../lib/errors.ts";
+import { type Event, eventResource } from "#api/kinds/event.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import type { Environment } from "#client/controller.ts";
+import { type BackoffLimits, backoffMs } from "#lib/backoff.ts";
+import { delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
 
 const retry: BackoffLimits = { delayMsMin: 100, delayMsMax: 5_000 };
 

@@ -1,9 +1,9 @@
 /** The answer to `bramble boards list`: the same boards and versions as in the topics, computed on request. */
-import { podStatusText } from "../api/kinds/pod.ts";
-import { podOwner } from "../api/rules/pod-owner.ts";
-import { findSeenMs, type ListedBoard } from "../protocol/telemetry/board-list.ts";
-import { createReleaseCheck, listBoardVersions } from "../protocol/telemetry/board-versions.ts";
-import { findPodVersion } from "../protocol/telemetry/running-versions.ts";
+import { podStatusText } from "#api/kinds/pod.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { findSeenMs, type ListedBoard } from "#protocol/telemetry/board-list.ts";
+import { createReleaseCheck, listBoardVersions } from "#protocol/telemetry/board-versions.ts";
+import { findPodVersion } from "#protocol/telemetry/running-versions.ts";
 import type { FleetTopics } from "./fleet-topics.ts";
 import { nodeStatus } from "./topics/node-status.ts";
 

@@ -1,11 +1,11 @@
 /** The answer to `bramble status`: the same verdicts and problems as in the topics, computed on request. */
 
-import { parseTime } from "../api/meta/time.ts";
-import { boardLabel } from "../api/volume-names.ts";
-import { objectKey } from "../client/object-cache.ts";
-import { withoutLogLines } from "../protocol/telemetry/news.ts";
-import type { ClaimOverview, Overview } from "../protocol/telemetry/overview.ts";
-import { compareVerdicts } from "../protocol/telemetry/verdict.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { withoutLogLines } from "#protocol/telemetry/news.ts";
+import type { ClaimOverview, Overview } from "#protocol/telemetry/overview.ts";
+import { compareVerdicts } from "#protocol/telemetry/verdict.ts";
 import type { Attentions } from "./attention/attention-watch.ts";
 import { planAttention, type TroubleView } from "./attention/plan.ts";
 import { addedFields } from "./extension.ts";

@@ -2,8 +2,8 @@
  * Limits how often a long payload is published. A DaemonSet's topic lists every board, and changes with each of them, so
  * a rollout would otherwise publish an amount that grows with the square of the fleet.
  */
-import type { Clock } from "../lib/clock.ts";
-import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { TelemetryTopic } from "#protocol/telemetry/topics.ts";
 
 /** Shorter payloads, such as those of about 50 boards, are published at once. */
 const pacedLengthMin = 4_000;

@@ -1,7 +1,23 @@
 /** The public topics of workloads, from an API server in this process. */
 
 import { expect, it, onTestFinished } from "vitest";
-import { administrator, TestApi } from "../../test/support/apiserver/test-api.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { autoscalerResource } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { hashLabel, templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { takenPortsReport } from "#api/services/taken-ports.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { listMarks } from "#protocol/telemetry/board-list.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import {
   makeCronJob,
   makeDaemonSet,
@@ -10,23 +26,7 @@ import {
   makePod,
   makeService,
   readyConditions,
-} from "../../test/support/client/objects.ts";
-import { daemonSetResource } from "../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../api/kinds/apps/deployment.ts";
-import { autoscalerResource } from "../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import { cronJobResource } from "../api/kinds/batch/cron-job.ts";
-import { nodeResource } from "../api/kinds/node.ts";
-import { podResource } from "../api/kinds/pod.ts";
-import { serviceResource } from "../api/kinds/service.ts";
-import { parseOrRefuse } from "../api/parse-object.ts";
-import { runtimeTimeZone } from "../api/rules/cron-job/time-zone.ts";
-import { hashLabel, templateHash } from "../api/rules/daemon-set/template-hash.ts";
-import { takenPortsReport } from "../api/services/taken-ports.ts";
-import { ApiClient } from "../client/api-client.ts";
-import { SharedInformers } from "../client/shared-informers.ts";
-import { silentLogger } from "../lib/logger.ts";
-import { seededRandom } from "../lib/random.ts";
-import { listMarks } from "../protocol/telemetry/board-list.ts";
+} from "#test/support/client/objects.ts";
 import { Telemetry } from "./telemetry.ts";
 
 const placeOf = (name: string) => ({ name, namespace: "default" });

@@ -1,14 +1,14 @@
 /** Publishes the fleet's state from every voter: retained topics while there are readers, and events as they happen. */
 
-import { findCondition } from "../api/meta/condition.ts";
-import { parseVoterOnlyRecord } from "../api/rules/voter-only.ts";
-import type { ApiClient } from "../client/api-client.ts";
-import type { Environment } from "../client/controller.ts";
-import type { ListedBoard } from "../protocol/telemetry/board-list.ts";
-import type { BoardTelemetry, BoardTelemetryCarrier, VoterTelemetryCarrier } from "../protocol/telemetry/carriers.ts";
-import type { Overview } from "../protocol/telemetry/overview.ts";
-import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
-import { verdictText } from "../protocol/telemetry/verdict.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseVoterOnlyRecord } from "#api/rules/voter-only.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import type { Environment } from "#client/controller.ts";
+import type { ListedBoard } from "#protocol/telemetry/board-list.ts";
+import type { BoardTelemetry, BoardTelemetryCarrier, VoterTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
+import type { Overview } from "#protocol/telemetry/overview.ts";
+import type { TelemetryTopic } from "#protocol/telemetry/topics.ts";
+import { verdictText } from "#protocol/telemetry/verdict.ts";
 import { type AttentionListener, type Attentions, AttentionWatch } from "./attention/attention-watch.ts";
 import type { TroubleView } from "./attention/plan.ts";
 import { BoardStates } from "./availability/board-states.ts";

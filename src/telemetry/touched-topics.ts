@@ -1,13 +1,13 @@
 /** Finds the topics that a change of an object affects. */
 
-import type { ApiObject } from "../api/meta/object-meta.ts";
-import { controllerOf } from "../api/meta/owner.ts";
-import { podOwner } from "../api/rules/pod-owner.ts";
-import { takenPortsAnnotation } from "../api/services/taken-ports.ts";
-import { oldAndNewObjects } from "../client/define-controller.ts";
-import type { Informer } from "../client/informer.ts";
-import type { SharedInformers } from "../client/shared-informers.ts";
-import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { takenPortsAnnotation } from "#api/services/taken-ports.ts";
+import { oldAndNewObjects } from "#client/define-controller.ts";
+import type { Informer } from "#client/informer.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import type { TelemetryTopic } from "#protocol/telemetry/topics.ts";
 import { scaledResource, workloadResources } from "./applications.ts";
 import type { Follow } from "./extension.ts";
 import type { FleetTopics } from "./fleet-topics.ts";

@@ -1,8 +1,8 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { annotationsDocument, declaredNames } from "../../scripts/annotations-document.ts";
-import { listNames, subjects } from "../../scripts/annotations-for-users.ts";
+import { annotationsDocument, declaredNames } from "#scripts/annotations-document.ts";
+import { listNames, subjects } from "#scripts/annotations-for-users.ts";
 
 it("docs/annotations.md is what the source says", () => {
   const written = readFileSync(join(import.meta.dirname, "../../docs/annotations.md"), "utf8");

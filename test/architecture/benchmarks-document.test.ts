@@ -1,9 +1,9 @@
 /** Keeps `docs/benchmarks.md` and the README's figures true to the recorded runs. */
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { benchmarksDocument } from "../../scripts/bench/record/benchmarks-document.ts";
-import { pages } from "../../scripts/bench/record/pages.ts";
-import { type BenchRecord, readRecord } from "../../scripts/bench/record/record-file.ts";
+import { benchmarksDocument } from "#scripts/bench/record/benchmarks-document.ts";
+import { pages } from "#scripts/bench/record/pages.ts";
+import { type BenchRecord, readRecord } from "#scripts/bench/record/record-file.ts";
 
 it("the pages show what was recorded", () => {
   for (const [path, text] of pages())

@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { z } from "zod";
+import { findShippedPackages } from "#scripts/releasing/components.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { findShippedPackages } from "../../scripts/releasing/components.ts";
 
 const lockSchema = z.object({
   packages: z.record(z.string(), z.object({ resolved: z.string().optional() })),

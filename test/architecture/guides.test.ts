@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { Command } from "commander";
 import { describe, expect, it } from "vitest";
-import { programOfBramble } from "../support/cli/bramble-command.ts";
+import { programOfBramble } from "#test/support/cli/bramble-command.ts";
 import { isInProgram } from "./list-messages.ts";
 
 const root = join(import.meta.dirname, "../..");

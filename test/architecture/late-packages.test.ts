@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 
 const source = join(import.meta.dirname, "../../src");
 /** A package, and not one of Node's own modules or a file. Types are gone at run time. */
-const latePackage = /(?<!typeof )import\("(?!node:|\.)[^"]+"\)/;
+const latePackage = /(?<!typeof )import\("(?!node:|\.|#)[^"]+"\)/;
 
 // In the program, a CommonJS package that is loaded late has its exports there only. In tests it has them in both places.
 it("packages that are loaded late are used by their `default`", () => {

@@ -1,8 +1,8 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { lifetimesDocument } from "../../scripts/lifetimes-document.ts";
-import { lifetimes } from "../../src/lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { lifetimesDocument } from "#scripts/lifetimes-document.ts";
 
 const root = join(import.meta.dirname, "../..");
 const figures = Object.entries(lifetimes).flatMap(([key, row]) =>

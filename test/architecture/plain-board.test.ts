@@ -7,11 +7,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
-import { type BundledPart, bundleParts } from "../../scripts/bundle-parts.ts";
-import { writeParts } from "../../scripts/releasing/parts-file.ts";
-import { readCalledFunctions } from "../../scripts/training/called-functions.ts";
-import { runTraining } from "../../scripts/training/run-training.ts";
-import { runVoter } from "../support/running-voter.ts";
+import { type BundledPart, bundleParts } from "#scripts/bundle-parts.ts";
+import { writeParts } from "#scripts/releasing/parts-file.ts";
+import { readCalledFunctions } from "#scripts/training/called-functions.ts";
+import { runTraining } from "#scripts/training/run-training.ts";
+import { runVoter } from "#test/support/running-voter.ts";
 
 const voterFiles =
   /^src\/(boards\/|controllers\/|scheduler\/|telemetry\/|apiserver\/api-server|raft\/raft\.|replication\/replicated-voter)/;

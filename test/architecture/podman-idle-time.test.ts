@@ -1,8 +1,8 @@
 /** Each start of Podman's service writes to the disk, so an idle board's regular checks must not start it again and again. */
 import { expect, it } from "vitest";
-import { checkSpaceMs } from "../../src/agent/disk/watch-disk-space.ts";
-import { checkImagesMs } from "../../src/capabilities/sites/board/board-standbys.ts";
-import { idleSeconds } from "../../src/platform/podman/podman-files.ts";
+import { checkSpaceMs } from "#agent/disk/watch-disk-space.ts";
+import { checkImagesMs } from "#capabilities/sites/board/board-standbys.ts";
+import { idleSeconds } from "#platform/podman/podman-files.ts";
 
 it.each([
   ["a standby's images", checkImagesMs],

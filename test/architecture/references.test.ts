@@ -2,11 +2,11 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { fieldsWithoutEffect } from "../../src/api/effects/fields-without-effect.ts";
-import { fieldsOf, unwrap } from "../../src/api/meta/schema-walk.ts";
-import { ingressSettingNames } from "../../src/capabilities/ingress/contract/ingress-settings.ts";
-import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
-import { kindsRow, readReferenceTable } from "../support/reference-table.ts";
+import { fieldsWithoutEffect } from "#api/effects/fields-without-effect.ts";
+import { fieldsOf, unwrap } from "#api/meta/schema-walk.ts";
+import { ingressSettingNames } from "#capabilities/ingress/contract/ingress-settings.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { kindsRow, readReferenceTable } from "#test/support/reference-table.ts";
 
 const table = readReferenceTable();
 const listed = Array.from(table.values()).flat();

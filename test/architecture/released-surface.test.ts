@@ -6,11 +6,11 @@ import { readdirSync, readFileSync } from "node:fs";
 import type { Command, Option } from "commander";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { configurationSchema } from "../../src/cli/configuration.ts";
-import { telemetryCatalogue } from "../../src/protocol/telemetry/catalogue.ts";
-import { parseTelemetryTopic } from "../../src/protocol/telemetry/topics.ts";
-import { discoveryTopic } from "../../src/telemetry/topics/discovery.ts";
-import { programOfBramble } from "../support/cli/bramble-command.ts";
+import { configurationSchema } from "#cli/configuration.ts";
+import { telemetryCatalogue } from "#protocol/telemetry/catalogue.ts";
+import { parseTelemetryTopic } from "#protocol/telemetry/topics.ts";
+import { discoveryTopic } from "#telemetry/topics/discovery.ts";
+import { programOfBramble } from "#test/support/cli/bramble-command.ts";
 
 const fixtures = new URL("../fixtures/released-surface/", import.meta.url);
 const program = programOfBramble();

@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { nodePorts } from "../../src/api/rules/service-allocation/ranges.ts";
-import { defaultPorts } from "../../src/api/services/kept-ports.ts";
-import { programs } from "../../src/doctor/programs.ts";
+import { nodePorts } from "#api/rules/service-allocation/ranges.ts";
+import { defaultPorts } from "#api/services/kept-ports.ts";
+import { programs } from "#doctor/programs.ts";
 
 const root = join(import.meta.dirname, "../..");
 const page = readFileSync(join(root, "docs/requirements.md"), "utf8");

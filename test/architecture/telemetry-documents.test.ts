@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { telemetrySchemas, withTopics } from "../../scripts/telemetry-documents.ts";
+import { telemetrySchemas, withTopics } from "#scripts/telemetry-documents.ts";
 
 const root = new URL("../../", import.meta.url);
 const read = (path: string) => readFileSync(new URL(path, root), "utf8");

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterEach, describe, expect, it } from "vitest";
-import { revision } from "../../src/store/types.ts";
-import { waitUntil } from "../lab/wait-until.ts";
-import { repetitions } from "../support/repetitions.ts";
-import { testRandom } from "../support/test-random.ts";
-import { prepareVoters, type VoterProcess } from "../support/voter-process.ts";
+import { revision } from "#store/types.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
+import { repetitions } from "#test/support/repetitions.ts";
+import { testRandom } from "#test/support/test-random.ts";
+import { prepareVoters, type VoterProcess } from "#test/support/voter-process.ts";
 import { WriteLoad } from "./write-load.ts";
 
 const random = testRandom("kills");

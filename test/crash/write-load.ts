@@ -1,7 +1,7 @@
 /** Writes new keys through whichever voters run, remembers what was acknowledged, and audits what the fleet holds. */
 import { setTimeout as pause } from "node:timers/promises";
-import { revision } from "../../src/store/types.ts";
-import type { VoterProcess } from "../support/voter-process.ts";
+import { revision } from "#store/types.ts";
+import type { VoterProcess } from "#test/support/voter-process.ts";
 
 const writers = 4;
 /** Written at once by each writer, so that groups are committed and several writes are under way at a crash. */

@@ -2,8 +2,8 @@
 
 import type { Page } from "playwright-core";
 import { expect, it, onTestFinished } from "vitest";
-import { leadMoves } from "../support/capabilities/volumes/leader/moving-fleet.ts";
-import { sampleWorkload } from "../support/dashboard/sample-messages.ts";
+import { leadMoves } from "#test/support/capabilities/volumes/leader/moving-fleet.ts";
+import { sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import { readEditorText } from "./editor-text.ts";
 import type { FixtureFleet } from "./fixture-fleet.ts";
 

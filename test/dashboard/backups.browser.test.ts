@@ -1,10 +1,10 @@
 /** The pages for backups and claims, with a real API server. The test plays the board, and a leader of 0.8.0. */
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { backupListPath } from "../../src/capabilities/backups/contract/backup-catalogue.ts";
-import { restoreAnnotations } from "../../src/capabilities/backups/contract/restoring.ts";
-import { copyPlanAnnotation, createInitialPlan } from "../../src/capabilities/volumes/contract/copy-plan.ts";
-import { overviewPath } from "../../src/protocol/telemetry/overview.ts";
+import { backupListPath } from "#capabilities/backups/contract/backup-catalogue.ts";
+import { restoreAnnotations } from "#capabilities/backups/contract/restoring.ts";
+import { copyPlanAnnotation, createInitialPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { overviewPath } from "#protocol/telemetry/overview.ts";
 import { Browser, signIn } from "./browser.ts";
 import { claimFilesTests } from "./claim-files-tests.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";

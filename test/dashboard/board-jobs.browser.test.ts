@@ -1,6 +1,6 @@
 /** A user of one namespace makes a BoardJob in Chromium, reads a job's results, and suspends and deletes it. */
 import { expect, it } from "vitest";
-import { jobsPath } from "../support/capabilities/board-jobs/sample-results.ts";
+import { jobsPath } from "#test/support/capabilities/board-jobs/sample-results.ts";
 import { Browser, signIn } from "./browser.ts";
 import { fillPages, openPage } from "./every-page.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";

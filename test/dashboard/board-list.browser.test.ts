@@ -1,9 +1,9 @@
 /** The page of boards in Chromium: its filters, and the actions for ticked boards. */
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { skippedOnRequest } from "../../src/capabilities/upgrades/contract/steering.ts";
-import { releaseImages } from "../../src/capabilities/upgrades/leader/release-images.ts";
-import { samplePod, sampleStatus, sampleWorkload } from "../support/dashboard/sample-messages.ts";
+import { skippedOnRequest } from "#capabilities/upgrades/contract/steering.ts";
+import { releaseImages } from "#capabilities/upgrades/leader/release-images.ts";
+import { samplePod, sampleStatus, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
 import { sampleFleet } from "./sample-fleet.ts";

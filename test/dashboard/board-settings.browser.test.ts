@@ -1,6 +1,6 @@
 /** An administrator makes, edits and steers BoardSettings in Chromium. The test speaks for the leader. */
 import { expect, it } from "vitest";
-import { sampleKey, settingsPath } from "../support/capabilities/board-settings/sample-settings.ts";
+import { sampleKey, settingsPath } from "#test/support/capabilities/board-settings/sample-settings.ts";
 import { Browser, signIn } from "./browser.ts";
 import { fillPages } from "./every-page.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";

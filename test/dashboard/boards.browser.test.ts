@@ -1,7 +1,7 @@
 /** A board's page, devices and access in Chromium: wrong input, guards and rights. */
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { jobsPath, makeJob } from "../support/capabilities/board-jobs/sample-results.ts";
+import { jobsPath, makeJob } from "#test/support/capabilities/board-jobs/sample-results.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
 import { addLabel, boardAnswers, fillBoard } from "./pages/board-pages.ts";

@@ -2,9 +2,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { bundleDashboard, type Compression, type DashboardSizes } from "../../scripts/bundle-dashboard.ts";
-import type { DashboardAssets } from "../../src/apiserver/dashboard/dashboard-assets.ts";
-import { openDashboardAssets } from "../../src/platform/host/dashboard-assets.ts";
+import type { DashboardAssets } from "#apiserver/dashboard/dashboard-assets.ts";
+import { openDashboardAssets } from "#platform/host/dashboard-assets.ts";
+import { bundleDashboard, type Compression, type DashboardSizes } from "#scripts/bundle-dashboard.ts";
 
 export interface BuiltDashboard extends AsyncDisposable {
   readonly assets: DashboardAssets;

@@ -1,7 +1,7 @@
 /** The YAML editor, the page of git sources, and the origin of objects, against a real API server. */
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { sampleWorkload } from "../support/dashboard/sample-messages.ts";
+import { sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import { Browser, signIn, violations, type WatchedPage } from "./browser.ts";
 import { readEditorText } from "./editor-text.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";

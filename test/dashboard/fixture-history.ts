@@ -1,13 +1,13 @@
 /** The real history of a fixture fleet: it is stored, read with the user's roles, and published. */
-import type { ApiPlugin } from "../../src/apiserver/api-plugin.ts";
-import type { HistoryDraft } from "../../src/capabilities/history/contract/draft.ts";
-import { historyApiPlugin } from "../../src/capabilities/history/leader/api-plugin.ts";
-import { publishHistory } from "../../src/capabilities/history/leader/read/publish-history.ts";
-import { FleetHistory } from "../../src/capabilities/history/leader/record/fleet-history.ts";
-import { silentLogger } from "../../src/lib/logger.ts";
-import { systemClock } from "../../src/platform/host/system-clock.ts";
-import type { TelemetryBroker } from "../../src/platform/mqtt/telemetry/telemetry-broker.ts";
-import type { SingleVoterStore } from "../support/single-voter-store.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import type { HistoryDraft } from "#capabilities/history/contract/draft.ts";
+import { historyApiPlugin } from "#capabilities/history/leader/api-plugin.ts";
+import { publishHistory } from "#capabilities/history/leader/read/publish-history.ts";
+import { FleetHistory } from "#capabilities/history/leader/record/fleet-history.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import type { TelemetryBroker } from "#platform/mqtt/telemetry/telemetry-broker.ts";
+import type { SingleVoterStore } from "#test/support/single-voter-store.ts";
 
 const tools = { clock: systemClock, log: silentLogger };
 

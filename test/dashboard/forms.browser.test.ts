@@ -1,8 +1,8 @@
 /** What all forms and pages share, in a real Chromium: bad input, lost sessions and voters, phones and keyboards. */
 import type { Locator, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { makeDeployment } from "../support/client/objects.ts";
-import { sampleWorkload } from "../support/dashboard/sample-messages.ts";
+import { makeDeployment } from "#test/support/client/objects.ts";
+import { sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import { Browser, signIn, violations, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
 import { openView } from "./open-view.ts";

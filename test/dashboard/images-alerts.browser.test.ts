@@ -1,7 +1,7 @@
 /** The pages for alerts, images and updates, against a real API server without a leader. */
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
-import { jobsPath } from "../support/capabilities/board-jobs/sample-results.ts";
+import { jobsPath } from "#test/support/capabilities/board-jobs/sample-results.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
 import { openView } from "./open-view.ts";

@@ -2,11 +2,11 @@
 import { appendFile } from "node:fs/promises";
 import type { Page } from "playwright-core";
 import { afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { hasStopOrder } from "../../src/api/rules/container-order.ts";
-import type { PlainObject } from "../../src/api/rules/manifests/manifest-object.ts";
-import { makeDeployment } from "../support/client/objects.ts";
-import { sampleWorkload } from "../support/dashboard/sample-messages.ts";
-import { encodeKeptFiles } from "../support/kept-files.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { makeDeployment } from "#test/support/client/objects.ts";
+import { sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
+import { encodeKeptFiles } from "#test/support/kept-files.ts";
 import { readEditorText } from "./editor-text.ts";
 import type { FixtureFleet } from "./fixture-fleet.ts";
 import {

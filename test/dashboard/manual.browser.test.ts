@@ -7,7 +7,7 @@ import { pathToFileURL } from "node:url";
 import type { AxeResults } from "axe-core";
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
 import { Browser } from "./browser.ts";
 
 const root = join(import.meta.dirname, "../..");

@@ -1,7 +1,7 @@
 /** The dashboard as a fleet's owner meets it in the morning: the menu, the first page and the timelines. */
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { sampleStatus, sampleWorkload } from "../support/dashboard/sample-messages.ts";
+import { sampleStatus, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
 import { openView } from "./open-view.ts";

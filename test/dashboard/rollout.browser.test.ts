@@ -1,7 +1,7 @@
 /** The card of a rollout in Chromium, on a phone and with 300 boards. */
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { samplePod } from "../support/dashboard/sample-messages.ts";
+import { samplePod } from "#test/support/dashboard/sample-messages.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
 import { sampleFleet } from "./sample-fleet.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { chmod, mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { waitUntil } from "../lab/wait-until.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 
 const checkout = join(import.meta.dirname, "../..");
 const isRoot = process.getuid?.() === 0;

@@ -8,9 +8,9 @@ import {
   type Charts,
   chartRanges,
   type Measure,
-} from "../../src/capabilities/history/contract/charts.ts";
-import type { HistoryPage } from "../../src/capabilities/history/contract/read-history.ts";
-import type { HistoryEntry } from "../../src/protocol/telemetry/history-entry.ts";
+} from "#capabilities/history/contract/charts.ts";
+import type { HistoryPage } from "#capabilities/history/contract/read-history.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 
 const levels: Readonly<Record<Measure, number>> = {
   cpuPercent: 18,

@@ -1,7 +1,7 @@
 /** A fleet of any size that says of itself what a real one would. */
 
-import { seededRandom } from "../../src/lib/random.ts";
-import { sampleMetrics, samplePod, sampleStatus, sampleWorkload } from "../support/dashboard/sample-messages.ts";
+import { seededRandom } from "#lib/random.ts";
+import { sampleMetrics, samplePod, sampleStatus, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import type { FixtureFleet } from "./fixture-fleet.ts";
 
 export interface SampleFleet {

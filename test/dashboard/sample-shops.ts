@@ -1,6 +1,6 @@
 /** Puts the boards of a sample fleet into shops, in the middle of a rollout, with a few of them pinned or unwell. */
-import type { BoardProgress } from "../../src/protocol/telemetry/workload-telemetry.ts";
-import { sampleMetrics, samplePod, sampleStatus, sampleWorkload } from "../support/dashboard/sample-messages.ts";
+import type { BoardProgress } from "#protocol/telemetry/workload-telemetry.ts";
+import { sampleMetrics, samplePod, sampleStatus, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import type { FixtureFleet } from "./fixture-fleet.ts";
 
 export interface SampleShops {

@@ -1,7 +1,7 @@
 import { brotliDecompressSync, gunzipSync } from "node:zlib";
 import { afterAll, describe, expect, it } from "vitest";
-import { MetricRegistry } from "../../src/lib/metrics.ts";
-import { TestHttps } from "../support/apiserver/test-https.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 import { buildDashboard } from "./built-dashboard.ts";
 
 const built = await buildDashboard();

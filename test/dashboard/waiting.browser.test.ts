@@ -1,10 +1,10 @@
 /** The waiting list in Chromium: boards' own words, the form, Replace, and rights. */
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { ApiError } from "../../src/api/api-error.ts";
-import { boardRecordKey } from "../../src/apiserver/joining/board-record.ts";
-import { approvePath, denyPath, waitingListPath } from "../../src/protocol/waiting-boards.ts";
-import { FleetWithApproval } from "../support/apiserver/fleet-with-approval.ts";
+import { ApiError } from "#api/api-error.ts";
+import { boardRecordKey } from "#apiserver/joining/board-record.ts";
+import { approvePath, denyPath, waitingListPath } from "#protocol/waiting-boards.ts";
+import { FleetWithApproval } from "#test/support/apiserver/fleet-with-approval.ts";
 import { Browser, signIn } from "./browser.ts";
 import { FixtureFleet, mayDoAll, mayReadPods } from "./fixture-fleet.ts";
 import { sampleFleet } from "./sample-fleet.ts";

@@ -4,12 +4,12 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { FileDisk } from "../../src/platform/disk/file-disk.ts";
-import type { Entry } from "../../src/raft/message.ts";
-import type { Disk } from "../../src/replication/log/disk.ts";
-import { SegmentLog } from "../../src/replication/log/segment-log.ts";
-import { DamagedVoterError } from "../../src/replication/ports.ts";
-import { MemoryDisk } from "../support/replication/memory-disk.ts";
+import { FileDisk } from "#platform/disk/file-disk.ts";
+import type { Entry } from "#raft/message.ts";
+import type { Disk } from "#replication/log/disk.ts";
+import { SegmentLog } from "#replication/log/segment-log.ts";
+import { DamagedVoterError } from "#replication/ports.ts";
+import { MemoryDisk } from "#test/support/replication/memory-disk.ts";
 
 const sectorBytes = 512;
 const tuning = { segmentBytes: 4 * sectorBytes };

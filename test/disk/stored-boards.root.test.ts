@@ -3,16 +3,16 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { assert, expect, it } from "vitest";
-import { secretResource } from "../../src/api/kinds/secret.ts";
-import { listRepository, openRepository } from "../../src/capabilities/backups/linux/open-repository.ts";
-import { fetchVolume } from "../../src/capabilities/backups/linux/restic/fetch-volume.ts";
-import { restoreFleetFromBackup } from "../../src/capabilities/backups/linux/restore-backup.ts";
-import { checkCopyHealth } from "../../src/capabilities/volumes/linux/copier/check/check-copy.ts";
-import { verifyContent } from "../../src/capabilities/volumes/linux/copier/check/read-through.ts";
-import { SealedListing } from "../../src/capabilities/volumes/linux/copier/check/sealed-listing.ts";
-import { FileCalls } from "../../src/capabilities/volumes/linux/copier/file-calls.ts";
-import { Place } from "../../src/capabilities/volumes/linux/copier/target/place.ts";
-import { restoringBoard } from "../../src/daemon/commands/replace-fleet.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { listRepository, openRepository } from "#capabilities/backups/linux/open-repository.ts";
+import { fetchVolume } from "#capabilities/backups/linux/restic/fetch-volume.ts";
+import { restoreFleetFromBackup } from "#capabilities/backups/linux/restore-backup.ts";
+import { checkCopyHealth } from "#capabilities/volumes/linux/copier/check/check-copy.ts";
+import { verifyContent } from "#capabilities/volumes/linux/copier/check/read-through.ts";
+import { SealedListing } from "#capabilities/volumes/linux/copier/check/sealed-listing.ts";
+import { FileCalls } from "#capabilities/volumes/linux/copier/file-calls.ts";
+import { Place } from "#capabilities/volumes/linux/copier/target/place.ts";
+import { restoringBoard } from "#daemon/commands/replace-fleet.ts";
 import { askVoter, fleetsOfTwo, fleetsSinceFormat4, format5, unpackFixture } from "./stored-fleet.ts";
 
 function prepareAccess(directory: string): { readonly repository: string; readonly passwordFile: string } {

@@ -2,15 +2,15 @@
 
 import { join } from "node:path";
 import { assert, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import type { ForwarderSettings } from "../../src/capabilities/bridges/board/forwarder.ts";
-import { buildForwarderSettings } from "../../src/capabilities/bridges/board/forwarder-settings.ts";
-import { bridgeOrderKind, bridgeOrderSchema } from "../../src/capabilities/bridges/contract/bridge-order.ts";
-import { loadBridgeRecords } from "../../src/capabilities/bridges/linux/bridge-directories.ts";
-import { type OpenBridge, openBridge } from "../../src/capabilities/bridges/linux/open-bridge.ts";
-import { silentLogger } from "../../src/lib/logger.ts";
-import { systemClock } from "../../src/platform/host/system-clock.ts";
-import { PacketClient } from "../support/capabilities/bridges/linux/broker/packet-client.ts";
-import { eventually } from "../support/lib/eventually.ts";
+import type { ForwarderSettings } from "#capabilities/bridges/board/forwarder.ts";
+import { buildForwarderSettings } from "#capabilities/bridges/board/forwarder-settings.ts";
+import { bridgeOrderKind, bridgeOrderSchema } from "#capabilities/bridges/contract/bridge-order.ts";
+import { loadBridgeRecords } from "#capabilities/bridges/linux/bridge-directories.ts";
+import { type OpenBridge, openBridge } from "#capabilities/bridges/linux/open-bridge.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { PacketClient } from "#test/support/capabilities/bridges/linux/broker/packet-client.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { fleetsSinceFormat4, format5, returnMs, sliceOn, unpackFixture } from "./stored-fleet.ts";
 
 const readings = Array.from({ length: 200 }, (_, index) => String(index + 1).padStart(400, "0"));

@@ -3,17 +3,17 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
-import { configMapResource } from "../../src/api/kinds/config-map.ts";
-import { secretResource } from "../../src/api/kinds/secret.ts";
-import type { ApiClient } from "../../src/client/api-client.ts";
-import { restoreFleet } from "../../src/daemon/commands/restore.ts";
-import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
-import { silentLogger as log } from "../../src/lib/logger.ts";
-import { FleetDirectory } from "../../src/platform/host/fleet-directory.ts";
-import { boardCipher } from "../../src/platform/level/board-cipher.ts";
-import { LevelSliceStore } from "../../src/platform/level/level-slice-store.ts";
-import { sliceKey } from "../../src/protocol/board-link.ts";
-import { eventually } from "../support/lib/eventually.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { restoreFleet } from "#daemon/commands/restore.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { silentLogger as log } from "#lib/logger.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { boardCipher } from "#platform/level/board-cipher.ts";
+import { LevelSliceStore } from "#platform/level/level-slice-store.ts";
+import { sliceKey } from "#protocol/board-link.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { askVoter, fixtures, fleetsOfTwo, unpackFixture } from "./stored-fleet.ts";
 
 const formats = readdirSync(fixtures).filter((name) => name.startsWith("format-"));

@@ -3,12 +3,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, it } from "vitest";
-import { journalSchema, planStart } from "../../src/capabilities/history/board/plan.ts";
-import type { Excerpt } from "../../src/capabilities/history/leader/charts/excerpt.ts";
-import { DiskChartsFile } from "../../src/capabilities/history/linux/charts-file.ts";
-import { restoreFleet } from "../../src/daemon/commands/restore.ts";
-import type { HistoryEntry } from "../../src/protocol/telemetry/history-entry.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
+import { journalSchema, planStart } from "#capabilities/history/board/plan.ts";
+import type { Excerpt } from "#capabilities/history/leader/charts/excerpt.ts";
+import { DiskChartsFile } from "#capabilities/history/linux/charts-file.ts";
+import { restoreFleet } from "#daemon/commands/restore.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { askVoter, fixtures, format5, unpackFixture } from "./stored-fleet.ts";
 
 const printed: readonly HistoryEntry[] = JSON.parse(

@@ -3,11 +3,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, it } from "vitest";
-import { persistentVolumeResource } from "../../src/api/kinds/persistent-volume.ts";
-import { createPositionFiles } from "../../src/capabilities/volumes/board/positions/position-files.ts";
-import { toKnownVolume } from "../../src/capabilities/volumes/board/positions/start-gate.ts";
-import { boardDiskCalls } from "../../src/capabilities/volumes/linux/board-disk-calls.ts";
-import { testDirectories } from "../support/capabilities/volumes/board/test-directories.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { createPositionFiles } from "#capabilities/volumes/board/positions/position-files.ts";
+import { toKnownVolume } from "#capabilities/volumes/board/positions/start-gate.ts";
+import { boardDiskCalls } from "#capabilities/volumes/linux/board-disk-calls.ts";
+import { testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
 import { askVoter, format5, sliceOn, unpackFixture } from "./stored-fleet.ts";
 
 const aside = "pages-aside-b2-20270104184033";

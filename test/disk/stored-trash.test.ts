@@ -3,14 +3,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { nodeResource } from "../../src/api/kinds/node.ts";
-import { persistentVolumeResource } from "../../src/api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
-import { readMarker } from "../../src/capabilities/volumes/board/volume-marker.ts";
-import { volumeReportAnnotation } from "../../src/capabilities/volumes/contract/volume-names.ts";
-import { serializeVolumeReport } from "../../src/capabilities/volumes/contract/volume-report.ts";
-import { VolumeBench } from "../support/capabilities/volumes/board/volume-bench.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { readMarker } from "#capabilities/volumes/board/volume-marker.ts";
+import { volumeReportAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { serializeVolumeReport } from "#capabilities/volumes/contract/volume-report.ts";
+import { VolumeBench } from "#test/support/capabilities/volumes/board/volume-bench.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { askVoter, fleetsSinceFormat4, sliceOn, unpackFixture } from "./stored-fleet.ts";
 
 const weekMs = 7 * 86_400_000;

@@ -3,12 +3,12 @@
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { assert, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { deploymentResource } from "../../src/api/kinds/apps/deployment.ts";
-import { secretResource } from "../../src/api/kinds/secret.ts";
-import { KeptRecords } from "../../src/capabilities/volumes/board/kept/kept-records.ts";
-import { type AgentBench, agentBench } from "../support/agent/agent-bench.ts";
-import { testDirectories } from "../support/capabilities/volumes/board/test-directories.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { KeptRecords } from "#capabilities/volumes/board/kept/kept-records.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { askVoter, format5, loadSliceObjects, sliceOn, unpackFixture } from "./stored-fleet.ts";
 
 const { format, text } = format5;

@@ -4,12 +4,12 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { VolumeDirectories } from "../../src/capabilities/volumes/board/volume-directories.ts";
-import { boardDiskCalls } from "../../src/capabilities/volumes/linux/board-disk-calls.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
-import { testDirectories } from "../support/capabilities/volumes/board/test-directories.ts";
-import { volumeName, volumeOnBoard } from "../support/capabilities/volumes/board/volume-bench.ts";
-import { PowerCutDisk } from "../support/power-cut-disk.ts";
+import type { VolumeDirectories } from "#capabilities/volumes/board/volume-directories.ts";
+import { boardDiskCalls } from "#capabilities/volumes/linux/board-disk-calls.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
+import { volumeName, volumeOnBoard } from "#test/support/capabilities/volumes/board/volume-bench.ts";
+import { PowerCutDisk } from "#test/support/power-cut-disk.ts";
 
 let scratch: string;
 let disk: PowerCutDisk;

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { programText, StartedBoard } from "../support/capabilities/upgrades/linux/started-board.ts";
-import { PowerCutDisk } from "../support/power-cut-disk.ts";
-import { repetitions } from "../support/repetitions.ts";
-import { testRandom } from "../support/test-random.ts";
+import { programText, StartedBoard } from "#test/support/capabilities/upgrades/linux/started-board.ts";
+import { PowerCutDisk } from "#test/support/power-cut-disk.ts";
+import { repetitions } from "#test/support/repetitions.ts";
+import { testRandom } from "#test/support/test-random.ts";
 
 const random = testRandom("power cuts");
 const cuts = repetitions({ usual: 6, long: 100, variable: "BRAMBLE_UPGRADE_POWER_CUTS" });

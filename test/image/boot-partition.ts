@@ -1,7 +1,8 @@
 /** Reads and writes files on an image's boot partition, as a person does with a card in a reader. */
-import { layoutOf } from "../../scripts/image/layout.ts";
-import type { Recipe } from "../../scripts/image/recipe.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+
+import { runCommand } from "#platform/host/run-command.ts";
+import { layoutOf } from "#scripts/image/layout.ts";
+import type { Recipe } from "#scripts/image/recipe.ts";
 
 export interface BootPartition {
   read(path: string): Promise<string>;

@@ -4,10 +4,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { makeBundle } from "../../scripts/image/make-bundle.ts";
-import { raucSettings } from "../../scripts/image/slot-files.ts";
-import { checkBundle } from "../../src/capabilities/upgrades/linux/system-bundle.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { checkBundle } from "#capabilities/upgrades/linux/system-bundle.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { makeBundle } from "#scripts/image/make-bundle.ts";
+import { raucSettings } from "#scripts/image/slot-files.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "bramble-bundle-"));
 const at = (name: string) => join(scratch, name);

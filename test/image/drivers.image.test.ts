@@ -3,10 +3,10 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { parseDeviceTree, type TreeNode } from "../../scripts/image/device-tree.ts";
-import { kernelOf, readDeviceTree } from "../../scripts/image/kernel-files.ts";
-import { knownBoards, readRecipe } from "../../scripts/image/recipe.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { parseDeviceTree, type TreeNode } from "#scripts/image/device-tree.ts";
+import { kernelOf, readDeviceTree } from "#scripts/image/kernel-files.ts";
+import { knownBoards, readRecipe } from "#scripts/image/recipe.ts";
 import { makeTinyCard } from "./tiny-board.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "bramble-drivers-"));

@@ -4,8 +4,8 @@
  */
 import { statSync, truncateSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Recipe } from "../../scripts/image/recipe.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import type { Recipe } from "#scripts/image/recipe.ts";
 import { bootPartitionOf } from "./boot-partition.ts";
 import { TinyBoard } from "./tiny-board.ts";
 

@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type BuiltImage, buildImage } from "../../scripts/image/build-image.ts";
-import { layoutOf } from "../../scripts/image/layout.ts";
-import { readRecipe } from "../../scripts/image/recipe.ts";
-import { debForArm64 } from "../../scripts/image/release-package.ts";
-import { runProgram } from "../../scripts/image/run-program.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { type BuiltImage, buildImage } from "#scripts/image/build-image.ts";
+import { layoutOf } from "#scripts/image/layout.ts";
+import { readRecipe } from "#scripts/image/recipe.ts";
+import { debForArm64 } from "#scripts/image/release-package.ts";
+import { runProgram } from "#scripts/image/run-program.ts";
 import { bootPartitionOf } from "./boot-partition.ts";
 import { imagesDirectory as out, workDirectory as work } from "./image-work.ts";
 

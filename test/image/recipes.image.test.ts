@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { buildImage } from "../../scripts/image/build-image.ts";
-import { layoutOf } from "../../scripts/image/layout.ts";
-import { hasSlots, readRecipe } from "../../scripts/image/recipe.ts";
-import { debForArm64 } from "../../scripts/image/release-package.ts";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { buildImage } from "#scripts/image/build-image.ts";
+import { layoutOf } from "#scripts/image/layout.ts";
+import { hasSlots, readRecipe } from "#scripts/image/recipe.ts";
+import { debForArm64 } from "#scripts/image/release-package.ts";
 import { workDirectory as work } from "./image-work.ts";
 
 const boards = ["generic-arm64", "pi-3", "pi-5", "pi-zero-2-w"];

@@ -1,12 +1,12 @@
 /** Signed releases of systems that differ a little from a flashed one, without building each of them anew. */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { layoutOf } from "../../scripts/image/layout.ts";
-import { bundleName, makeBundle } from "../../scripts/image/make-bundle.ts";
-import type { Recipe } from "../../scripts/image/recipe.ts";
-import { runProgram } from "../../scripts/image/run-program.ts";
-import { descriptionPath } from "../../src/capabilities/upgrades/linux/system-files.ts";
-import { brambleProgram } from "../lab/lab-board.ts";
+import { descriptionPath } from "#capabilities/upgrades/linux/system-files.ts";
+import { layoutOf } from "#scripts/image/layout.ts";
+import { bundleName, makeBundle } from "#scripts/image/make-bundle.ts";
+import type { Recipe } from "#scripts/image/recipe.ts";
+import { runProgram } from "#scripts/image/run-program.ts";
+import { brambleProgram } from "#test/lab/lab-board.ts";
 
 export interface SystemRelease {
   readonly recipe: Recipe;

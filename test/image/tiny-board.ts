@@ -7,13 +7,13 @@ import { once } from "node:events";
 import { appendFileSync, cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { Duplex } from "node:stream";
-import { assembleImage } from "../../scripts/image/assemble-image.ts";
-import { kernelOf } from "../../scripts/image/kernel-files.ts";
-import { layoutOf } from "../../scripts/image/layout.ts";
-import { makePartitions } from "../../scripts/image/make-partitions.ts";
-import type { Recipe } from "../../scripts/image/recipe.ts";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
-import { waitUntil } from "../lab/wait-until.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { assembleImage } from "#scripts/image/assemble-image.ts";
+import { kernelOf } from "#scripts/image/kernel-files.ts";
+import { layoutOf } from "#scripts/image/layout.ts";
+import { makePartitions } from "#scripts/image/make-partitions.ts";
+import type { Recipe } from "#scripts/image/recipe.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { unpackDebian } from "./unpack-debian.ts";
 
 /** U-Boot needs a minute of processor time to read the kernel from an emulated Pi's card. */

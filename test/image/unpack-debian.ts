@@ -1,10 +1,10 @@
 /** Debian's arm64 kernel, boot loaders and busybox, unpacked without running anything. That takes seconds, not minutes. */
 import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { mirrorOptions } from "../../scripts/image/make-root.ts";
-import type { Recipe } from "../../scripts/image/recipe.ts";
-import { initrdProgram, kernelPackageOf, sourcesOf } from "../../scripts/image/root-packages.ts";
-import { runProgram } from "../../scripts/image/run-program.ts";
+import { mirrorOptions } from "#scripts/image/make-root.ts";
+import type { Recipe } from "#scripts/image/recipe.ts";
+import { initrdProgram, kernelPackageOf, sourcesOf } from "#scripts/image/root-packages.ts";
+import { runProgram } from "#scripts/image/run-program.ts";
 import { imagesDirectory } from "./image-work.ts";
 
 const bootPackages = [initrdProgram, "busybox-static", "raspi-firmware", "u-boot-rpi", "systemd-boot-efi"];

@@ -2,9 +2,9 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
-import { runCommand } from "../../src/platform/host/run-command.ts";
-import { lanNamespace, namespacePath } from "../lab/lab-names.ts";
-import { bridge } from "../lab/link-shape.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { lanNamespace, namespacePath } from "#test/lab/lab-names.ts";
+import { bridge } from "#test/lab/link-shape.ts";
 
 const port = "virt-lan";
 export const uBoot = "/usr/lib/u-boot/qemu_arm64/u-boot.bin";

@@ -6,11 +6,11 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { type Lab, upLab } from "../lab/lab.ts";
-import { boardAddress, boardPaths } from "../lab/lab-names.ts";
-import { removeLab } from "../lab/remove-lab.ts";
-import { waitUntil } from "../lab/wait-until.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { type Lab, upLab } from "#test/lab/lab.ts";
+import { boardAddress, boardPaths } from "#test/lab/lab-names.ts";
+import { removeLab } from "#test/lab/remove-lab.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { makeDebianArchive } from "./debian-root.ts";
 
 const name = "test-applications";

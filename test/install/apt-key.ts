@@ -2,7 +2,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { vi } from "vitest";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
 
 export const aptKey = "Farm";
 

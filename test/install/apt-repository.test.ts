@@ -3,10 +3,10 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { requireAptKey, writeAptRepository } from "../../scripts/releasing/apt-repository.ts";
-import { architectures } from "../../scripts/releasing/architectures.ts";
-import { makeDebianPackage } from "../../scripts/releasing/debian-package.ts";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
+import { requireAptKey, writeAptRepository } from "#scripts/releasing/apt-repository.ts";
+import { architectures } from "#scripts/releasing/architectures.ts";
+import { makeDebianPackage } from "#scripts/releasing/debian-package.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
 import { aptKey, useAptKey } from "./apt-key.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "bramble-apt-"));

@@ -6,10 +6,10 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { writeAptRepository } from "../../scripts/releasing/apt-repository.ts";
-import { architectures } from "../../scripts/releasing/architectures.ts";
-import { makeDebianPackage } from "../../scripts/releasing/debian-package.ts";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
+import { writeAptRepository } from "#scripts/releasing/apt-repository.ts";
+import { architectures } from "#scripts/releasing/architectures.ts";
+import { makeDebianPackage } from "#scripts/releasing/debian-package.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
 import { aptKey, useAptKey } from "./apt-key.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "bramble-apt-"));

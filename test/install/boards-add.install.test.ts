@@ -3,9 +3,9 @@ import { appendFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { writeSampleImage } from "../../scripts/sample-image.ts";
-import { waitUntil } from "../lab/wait-until.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { writeSampleImage } from "#scripts/sample-image.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { bootDebian, type DebianRoot, layLan, removeLan } from "./debian-root.ts";
 import { makeBoardArchive } from "./fresh-debian.ts";
 

@@ -4,8 +4,8 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { waitUntil } from "../lab/wait-until.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { aptKey, useAptKey } from "./apt-key.ts";
 import { bootDebian, layLan, makeDebianArchive, onLan, removeLan } from "./debian-root.ts";
 

@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { architectures } from "../../scripts/releasing/architectures.ts";
-import { makeDebianPackage } from "../../scripts/releasing/debian-package.ts";
-import { programs } from "../../src/doctor/programs.ts";
+import { programs } from "#doctor/programs.ts";
+import { architectures } from "#scripts/releasing/architectures.ts";
+import { makeDebianPackage } from "#scripts/releasing/debian-package.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "bramble-package-"));
 const tree = join(scratch, "tree");

@@ -3,9 +3,9 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { waitUntil } from "../lab/wait-until.ts";
-import { testTimeZone } from "../support/service-settings.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
+import { testTimeZone } from "#test/support/service-settings.ts";
 
 /** What `install.sh` would install itself, had these systems a link to the distribution. */
 const packages = [

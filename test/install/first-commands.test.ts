@@ -5,8 +5,8 @@ import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSy
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { findMissingNodePackages } from "#scripts/releasing/missing-node-packages.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { findMissingNodePackages } from "../../scripts/releasing/missing-node-packages.ts";
 
 const repository = join(import.meta.dirname, "../..");
 const pin = packageJson.optionalDependencies.node;

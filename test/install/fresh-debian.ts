@@ -4,9 +4,9 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { toolsDirectory } from "../lab/kubectl.ts";
-import { cacheDirectory, fetchPrograms, systemNames } from "../lab/lab-systems.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { toolsDirectory } from "#test/lab/kubectl.ts";
+import { cacheDirectory, fetchPrograms, systemNames } from "#test/lab/lab-systems.ts";
 import { type DebianRoot, makeDebianArchive } from "./debian-root.ts";
 
 const repository = join(import.meta.dirname, "../..");

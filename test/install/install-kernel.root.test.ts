@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { messageOf } from "../../src/lib/errors.ts";
-import { runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
+import { messageOf } from "#lib/errors.ts";
+import { runCommand, runLongCommand } from "#platform/host/run-command.ts";
 
 const checkout = join(import.meta.dirname, "../..");
 const place = mkdtempSync(join(tmpdir(), "bramble-install-kernel-"));

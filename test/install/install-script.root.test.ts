@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { z } from "zod";
-import { engineVersions } from "../../src/doctor/programs.ts";
+import { engineVersions } from "#doctor/programs.ts";
 
 const script = join(import.meta.dirname, "../../scripts/install.sh");
 const addressSchema = z.object({ port: z.int() });

@@ -1,8 +1,8 @@
 /** The scripts that start the program. `executable.lab.test.ts` checks the same of the single executable. */
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { checkConfigFileOptions, checkEnvFileOptions, runInNodeProject } from "#test/support/launcher-checks.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { checkConfigFileOptions, checkEnvFileOptions, runInNodeProject } from "../support/launcher-checks.ts";
 
 const repository = join(import.meta.dirname, "../..");
 const npmCommand = join(repository, packageJson.bin.bramble);

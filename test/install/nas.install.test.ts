@@ -3,16 +3,16 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { architectures } from "../../scripts/releasing/architectures.ts";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { makeSingleExecutable } from "../../scripts/releasing/single-executable.ts";
-import { type Lab, upLab } from "../lab/lab.ts";
-import { brambleProgram, enterBoard } from "../lab/lab-board.ts";
-import { startFleet } from "../lab/lab-fleet.ts";
-import { boardAddress, boardPaths, cgroupOf } from "../lab/lab-names.ts";
-import { boardNamed } from "../lab/lab-record.ts";
-import { removeLab } from "../lab/remove-lab.ts";
-import { waitUntil } from "../lab/wait-until.ts";
+import { architectures } from "#scripts/releasing/architectures.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { makeSingleExecutable } from "#scripts/releasing/single-executable.ts";
+import { type Lab, upLab } from "#test/lab/lab.ts";
+import { brambleProgram, enterBoard } from "#test/lab/lab-board.ts";
+import { startFleet } from "#test/lab/lab-fleet.ts";
+import { boardAddress, boardPaths, cgroupOf } from "#test/lab/lab-names.ts";
+import { boardNamed } from "#test/lab/lab-record.ts";
+import { removeLab } from "#test/lab/remove-lab.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 
 const repository = join(import.meta.dirname, "../..");
 const name = "test-nas";

@@ -12,10 +12,10 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { architectures, runnerOf } from "#scripts/releasing/architectures.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { writeSampleImage } from "#scripts/sample-image.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { architectures, runnerOf } from "../../scripts/releasing/architectures.ts";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { writeSampleImage } from "../../scripts/sample-image.ts";
 import { bootDebian, type DebianRoot, layLan, removeLan } from "./debian-root.ts";
 import { makeBoardArchive, makeLaptopArchive } from "./fresh-debian.ts";
 

@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
+import { architectures } from "#scripts/releasing/architectures.ts";
+import { nodeRuntime } from "#scripts/releasing/node-runtime.ts";
+import { makeNpmPackage } from "#scripts/releasing/npm-package.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { architectures } from "../../scripts/releasing/architectures.ts";
-import { nodeRuntime } from "../../scripts/releasing/node-runtime.ts";
-import { makeNpmPackage } from "../../scripts/releasing/npm-package.ts";
 
 const repository = join(import.meta.dirname, "../..");
 const packedSchema = z.tuple([z.object({ files: z.array(z.object({ path: z.string(), mode: z.int() })) })]);

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { serviceUnit } from "../support/service-settings.ts";
+import { serviceUnit } from "#test/support/service-settings.ts";
 
 const asService = ["/usr/bin/python3", join(import.meta.dirname, "../lab/as-service.py"), serviceUnit] as const;
 

@@ -18,7 +18,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
-import { waitUntil } from "../lab/wait-until.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 
 const realPrograms =
   "bash sh cat chmod cp dirname find flock grep id mkdir mktemp mv readlink rm sed seq sha256sum sleep sort tail touch true";

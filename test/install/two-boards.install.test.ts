@@ -3,8 +3,8 @@ import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { writeSampleImage } from "../../scripts/sample-image.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { writeSampleImage } from "#scripts/sample-image.ts";
 import { bootDebian, type DebianRoot, layLan, makeDebianArchive, removeLan } from "./debian-root.ts";
 
 const repository = join(import.meta.dirname, "../..");

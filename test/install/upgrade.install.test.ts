@@ -3,14 +3,14 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { architectures } from "../../scripts/releasing/architectures.ts";
-import { makeDebianPackage } from "../../scripts/releasing/debian-package.ts";
-import { packageMin } from "../../scripts/releasing/package-min.ts";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { writeSampleImage } from "../../scripts/sample-image.ts";
-import { programDirectory } from "../../src/capabilities/upgrades/linux/program-directory.ts";
-import { messageOf } from "../../src/lib/errors.ts";
-import { waitUntil } from "../lab/wait-until.ts";
+import { programDirectory } from "#capabilities/upgrades/linux/program-directory.ts";
+import { messageOf } from "#lib/errors.ts";
+import { architectures } from "#scripts/releasing/architectures.ts";
+import { makeDebianPackage } from "#scripts/releasing/debian-package.ts";
+import { packageMin } from "#scripts/releasing/package-min.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { writeSampleImage } from "#scripts/sample-image.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { bootDebian, type DebianRoot, layLan, makeDebianArchive, removeLan } from "./debian-root.ts";
 import { Load, type Tally } from "./upgrade/load.ts";
 

@@ -4,11 +4,11 @@ import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writ
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { type Lab, upLab } from "#test/lab/lab.ts";
+import { type Outcome, packBramble, playLaptopStory } from "#test/lab/laptop-story.ts";
+import { removeLab } from "#test/lab/remove-lab.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { type Lab, upLab } from "../lab/lab.ts";
-import { type Outcome, packBramble, playLaptopStory } from "../lab/laptop-story.ts";
-import { removeLab } from "../lab/remove-lab.ts";
 
 const repository = join(import.meta.dirname, "../..");
 const name = "test-windows";

@@ -1,14 +1,14 @@
 /** BoardJobs in a fleet with the real API server, controllers and slices. The tests make the boards' reports. */
 
 import { expect, it, onTestFinished } from "vitest";
-import { findNeededValues } from "../../src/api/requests/find-needed-values.ts";
-import { boardJobResource } from "../../src/capabilities/board-jobs/contract/board-job.ts";
-import type { JobReport, Outcome } from "../../src/capabilities/board-jobs/contract/run.ts";
-import { jobFolders } from "../../src/capabilities/board-jobs/contract/run-data.ts";
-import { planOrder } from "../../src/capabilities/board-jobs/leader/plan-order.ts";
-import { boardJobHoldings } from "../../src/capabilities/theft/contract/holdings/board-job-holdings.ts";
-import type { Loose } from "../support/apiserver/test-api.ts";
-import { startTwoNamespaces } from "../support/two-namespaces.ts";
+import { findNeededValues } from "#api/requests/find-needed-values.ts";
+import { boardJobResource } from "#capabilities/board-jobs/contract/board-job.ts";
+import type { JobReport, Outcome } from "#capabilities/board-jobs/contract/run.ts";
+import { jobFolders } from "#capabilities/board-jobs/contract/run-data.ts";
+import { planOrder } from "#capabilities/board-jobs/leader/plan-order.ts";
+import { boardJobHoldings } from "#capabilities/theft/contract/holdings/board-job-holdings.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
+import { startTwoNamespaces } from "#test/support/two-namespaces.ts";
 
 const orderKey = "BoardJob team/water";
 const jobPath = "/apis/bramble.io/v1/namespaces/team/boardjobs/water";

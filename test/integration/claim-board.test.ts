@@ -1,15 +1,15 @@
 /** The pods of a new claim meet on one board, with the real API, scheduler and controllers. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { isNodeReady, nodeResource } from "../../src/api/kinds/node.ts";
-import { persistentVolumeResource } from "../../src/api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../src/api/kinds/pod.ts";
-import { findCondition } from "../../src/api/meta/condition.ts";
-import type { ApiObject } from "../../src/api/meta/object-meta.ts";
-import { boardLabel, selectedNodeAnnotation, usedOnAnnotation } from "../../src/api/volume-names.ts";
-import { SmallFleet } from "../support/boards/small-fleet.ts";
-import { converted } from "../support/capabilities/compose/contract/converted.ts";
-import { makeClaim, makeDaemonSet, makeDeployment, makePod, makeVolume } from "../support/client/objects.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { boardLabel, selectedNodeAnnotation, usedOnAnnotation } from "#api/volume-names.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
+import { makeClaim, makeDaemonSet, makeDeployment, makePod, makeVolume } from "#test/support/client/objects.ts";
 
 let fleet: SmallFleet;
 beforeEach(async () => {

@@ -2,11 +2,11 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it, vi } from "vitest";
-import { connectAsAdministrator } from "../../src/platform/host/clients/administrator.ts";
-import { Kubectl, kubectls } from "../support/apiserver/streams/run-kubectl.ts";
-import { StreamFleet } from "../support/apiserver/streams/stream-fleet.ts";
-import type { Loose } from "../support/apiserver/test-api.ts";
-import { brambleCommand } from "../support/cli/bramble-command.ts";
+import { connectAsAdministrator } from "#platform/host/clients/administrator.ts";
+import { Kubectl, kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
 
 // One test runs kubectl and bramble up to ten times.
 vi.setConfig({ testTimeout: 60_000 });

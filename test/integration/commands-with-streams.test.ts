@@ -19,11 +19,11 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import tarStream from "tar-stream";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { copyFiles } from "../../src/platform/host/clients/copy-files.ts";
-import { unpackToPath } from "../../src/platform/host/clients/path-archive.ts";
-import { finished } from "../support/apiserver/streams/run-kubectl.ts";
-import { StreamFleet } from "../support/apiserver/streams/stream-fleet.ts";
-import { brambleCommand } from "../support/cli/bramble-command.ts";
+import { copyFiles } from "#platform/host/clients/copy-files.ts";
+import { unpackToPath } from "#platform/host/clients/path-archive.ts";
+import { finished } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
 
 // Each start of the program from its sources takes seconds of processor time.
 vi.setConfig({ testTimeout: 60_000 });

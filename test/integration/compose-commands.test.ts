@@ -4,24 +4,21 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import type { ApiTransport } from "../../src/api/exchange.ts";
-import { podResource, podStatusText } from "../../src/api/kinds/pod.ts";
-import { isPodReady } from "../../src/api/kinds/pod-state.ts";
-import { hasStopOrder } from "../../src/api/rules/container-order.ts";
-import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
-import { convertProject } from "../../src/capabilities/compose/contract/convert/convert-project.ts";
-import {
-  imageVolumesKeptCondition,
-  startedWithoutClaims,
-} from "../../src/capabilities/compose/contract/image-volumes.ts";
-import { readKeptProject } from "../../src/capabilities/compose/contract/kept-project.ts";
-import { loadProject } from "../../src/capabilities/compose/contract/load/load-project.ts";
-import { saltContent } from "../../src/capabilities/compose/contract/salt-content.ts";
-import { overviewPath } from "../../src/protocol/telemetry/overview.ts";
-import { administrator, type Loose } from "../support/apiserver/test-api.ts";
-import { SmallFleet } from "../support/boards/small-fleet.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { changeFiles } from "../support/git-server.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { podResource, podStatusText } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import { accountTransport } from "#apiserver/authorization/account-transport.ts";
+import { convertProject } from "#capabilities/compose/contract/convert/convert-project.ts";
+import { imageVolumesKeptCondition, startedWithoutClaims } from "#capabilities/compose/contract/image-volumes.ts";
+import { readKeptProject } from "#capabilities/compose/contract/kept-project.ts";
+import { loadProject } from "#capabilities/compose/contract/load/load-project.ts";
+import { saltContent } from "#capabilities/compose/contract/salt-content.ts";
+import { overviewPath } from "#protocol/telemetry/overview.ts";
+import { administrator, type Loose } from "#test/support/apiserver/test-api.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { changeFiles } from "#test/support/git-server.ts";
 
 let fleet: SmallFleet;
 let home: string;

@@ -2,12 +2,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { messageOf } from "../../src/lib/errors.ts";
-import { readAnswers } from "../lab/compose-comparison/answers.ts";
-import { knownDifferences } from "../lab/compose-comparison/known-differences.ts";
-import { canCombine, listParts } from "../lab/compose-comparison/pack-pairs.ts";
-import { type Project, parseComposeFile, readProjects } from "../lab/compose-comparison/projects.ts";
-import { converted } from "../support/capabilities/compose/contract/converted.ts";
+import { messageOf } from "#lib/errors.ts";
+import { readAnswers } from "#test/lab/compose-comparison/answers.ts";
+import { knownDifferences } from "#test/lab/compose-comparison/known-differences.ts";
+import { canCombine, listParts } from "#test/lab/compose-comparison/pack-pairs.ts";
+import { type Project, parseComposeFile, readProjects } from "#test/lab/compose-comparison/projects.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const read = (path: string) => readFileSync(join(import.meta.dirname, "../..", path), "utf8");
 const projects = readProjects();

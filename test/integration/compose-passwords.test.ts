@@ -5,13 +5,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { collectionPath } from "../../src/api/resource-path.ts";
-import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
-import { telemetryExtensions } from "../../src/daemon/lists/telemetry.ts";
-import { administrator } from "../support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { changeFiles } from "../support/git-server.ts";
-import { HistoryFleet } from "../support/history/history-fleet.ts";
+import { collectionPath } from "#api/resource-path.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { telemetryExtensions } from "#daemon/lists/telemetry.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { changeFiles } from "#test/support/git-server.ts";
+import { HistoryFleet } from "#test/support/history/history-fleet.ts";
 
 interface Place {
   readonly service?: object;

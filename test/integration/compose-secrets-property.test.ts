@@ -2,14 +2,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { ComposeError } from "../../src/capabilities/compose/contract/notes.ts";
-import { readEverything } from "../support/apiserver/read-everything.ts";
-import { administrator } from "../support/apiserver/test-api.ts";
-import { converted } from "../support/capabilities/compose/contract/converted.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { changeFiles } from "../support/git-server.ts";
-import { openSourceFleet, type SourceFleet } from "../support/source-fleet.ts";
-import { testRandom } from "../support/test-random.ts";
+import { ComposeError } from "#capabilities/compose/contract/notes.ts";
+import { readEverything } from "#test/support/apiserver/read-everything.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { changeFiles } from "#test/support/git-server.ts";
+import { openSourceFleet, type SourceFleet } from "#test/support/source-fleet.ts";
+import { testRandom } from "#test/support/test-random.ts";
 
 const random = testRandom("the marked values of a Compose project");
 const readText = (path: string) => readFileSync(join(import.meta.dirname, path), "utf8");

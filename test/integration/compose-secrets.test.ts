@@ -1,12 +1,12 @@
 /** A Compose project's passwords, at its first apply and after release 0.7.0 has applied it. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { readEverything } from "../support/apiserver/read-everything.ts";
-import { administrator, type Loose, type TestApi } from "../support/apiserver/test-api.ts";
-import { SmallFleet } from "../support/boards/small-fleet.ts";
-import { converted } from "../support/capabilities/compose/contract/converted.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { changeFiles } from "../support/git-server.ts";
-import { mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "../support/source-fleet.ts";
+import { readEverything } from "#test/support/apiserver/read-everything.ts";
+import { administrator, type Loose, type TestApi } from "#test/support/apiserver/test-api.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { changeFiles } from "#test/support/git-server.ts";
+import { mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "#test/support/source-fleet.ts";
 
 const files = {
   "shop/compose.yaml": `services:

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { administrator } from "../support/apiserver/test-api.ts";
-import { RolloutFleet } from "../support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { changeFiles } from "../support/git-server.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { RolloutFleet } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { changeFiles } from "#test/support/git-server.ts";
 
 let fleet: RolloutFleet;
 let home: string;

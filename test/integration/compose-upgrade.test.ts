@@ -3,11 +3,11 @@
 import { readFileSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { administrator, type Loose } from "../support/apiserver/test-api.ts";
-import { converted } from "../support/capabilities/compose/contract/converted.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { changeFiles, openGitServer } from "../support/git-server.ts";
-import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "../support/source-fleet.ts";
+import { administrator, type Loose } from "#test/support/apiserver/test-api.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { changeFiles, openGitServer } from "#test/support/git-server.ts";
+import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "#test/support/source-fleet.ts";
 
 const released: Loose = JSON.parse(readFileSync(join(import.meta.dirname, "../fixtures/format-3/source.json"), "utf8"));
 const text: string = released.files["shop/compose.yaml"];

@@ -1,15 +1,15 @@
 /** The claims for the `VOLUME`s of Compose services' images, with the real controllers and scheduler. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource, podSchema } from "../../src/api/kinds/pod.ts";
-import { claimsOfPod } from "../../src/api/pod-claims.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource, podSchema } from "#api/kinds/pod.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
 import {
   needsClaimsMessage,
   needsClaimsReason,
   unmountedVolumePaths,
-} from "../../src/capabilities/compose/contract/image-volumes.ts";
-import { SmallFleet } from "../support/boards/small-fleet.ts";
-import { converted } from "../support/capabilities/compose/contract/converted.ts";
+} from "#capabilities/compose/contract/image-volumes.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 let fleet: SmallFleet;
 

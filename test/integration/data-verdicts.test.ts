@@ -1,19 +1,19 @@
 /** What topics and problems say about an application's data, from an API server in this process. */
 
 import { expect, it, onTestFinished } from "vitest";
-import { composeProjectLabel } from "../../src/api/rules/applications/application-ref.ts";
-import { runtimeTimeZone } from "../../src/api/rules/cron-job/time-zone.ts";
-import { restoreAnnotations } from "../../src/capabilities/backups/contract/restoring.ts";
-import { backupsTelemetry } from "../../src/capabilities/backups/leader/backups-telemetry.ts";
-import { runReader } from "../../src/capabilities/board-jobs/contract/run-data.ts";
-import { composeTelemetry } from "../../src/capabilities/compose/leader/compose-telemetry.ts";
-import { volumesTelemetry } from "../../src/capabilities/volumes/leader/telemetry/volumes-telemetry.ts";
-import { ApiClient } from "../../src/client/api-client.ts";
-import { SharedInformers } from "../../src/client/shared-informers.ts";
-import { silentLogger } from "../../src/lib/logger.ts";
-import { seededRandom } from "../../src/lib/random.ts";
-import { Telemetry } from "../../src/telemetry/telemetry.ts";
-import { administrator, type Loose, TestApi } from "../support/apiserver/test-api.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { restoreAnnotations } from "#capabilities/backups/contract/restoring.ts";
+import { backupsTelemetry } from "#capabilities/backups/leader/backups-telemetry.ts";
+import { runReader } from "#capabilities/board-jobs/contract/run-data.ts";
+import { composeTelemetry } from "#capabilities/compose/leader/compose-telemetry.ts";
+import { volumesTelemetry } from "#capabilities/volumes/leader/telemetry/volumes-telemetry.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { Telemetry } from "#telemetry/telemetry.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
 
 const claimsPath = "/api/v1/namespaces/default/persistentvolumeclaims";
 const verdictTopic = "namespaces/default/workloads/statefulsets/shop";

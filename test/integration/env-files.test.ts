@@ -1,7 +1,7 @@
 /** Whatever stands in the place of a file of variables, the real program answers at once, and with little memory. */
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { runInNodeProject } from "../support/launcher-checks.ts";
+import { runInNodeProject } from "#test/support/launcher-checks.ts";
 
 const program = join(import.meta.dirname, "../../scripts/bramble");
 const run = (script: string) => runInNodeProject(["sh", "-c", script, program]);

@@ -1,12 +1,12 @@
 /** A board that is lost and found again and again: the fleet notes it each time and moves nothing. */
 import { afterEach, expect, it } from "vitest";
-import { daemonSetResource } from "../../src/api/kinds/apps/daemon-set.ts";
-import { eventResource } from "../../src/api/kinds/event.ts";
-import { nodeResource } from "../../src/api/kinds/node.ts";
-import { podResource } from "../../src/api/kinds/pod.ts";
-import { isConditionTrue } from "../../src/api/meta/condition.ts";
-import { SmallFleet } from "../support/boards/small-fleet.ts";
-import { makeDaemonSet } from "../support/client/objects.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeDaemonSet } from "#test/support/client/objects.ts";
 
 const flaps = 100;
 /** Condition and taint of the node and readiness of its pod, there and back, with what follows in the set's status. */

@@ -1,11 +1,11 @@
 /** A namespace's user writes what only the fleet should, through the real API server, controllers and history. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
-import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
-import type { HistoryEntry } from "../../src/protocol/telemetry/history-entry.ts";
-import { fillHistory } from "../support/history/fill-history.ts";
-import { startRecordedNamespaces } from "../support/history/recorded-namespaces.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { accountTransport } from "#apiserver/authorization/account-transport.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
+import { fillHistory } from "#test/support/history/fill-history.ts";
+import { startRecordedNamespaces } from "#test/support/history/recorded-namespaces.ts";
 import {
   annotationValue,
   brambleNames,
@@ -14,8 +14,8 @@ import {
   type UserWrite,
   userKinds,
   userMark,
-} from "../support/namespace-user-writes.ts";
-import type { Tenant } from "../support/two-namespaces.ts";
+} from "#test/support/namespace-user-writes.ts";
+import type { Tenant } from "#test/support/two-namespaces.ts";
 import { annotated, deployment } from "./references/trial.ts";
 
 const restored = "bramble.io/restored";

@@ -2,8 +2,8 @@
 import { randomBytes } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type GitServer, openGitServer } from "../support/git-server.ts";
-import { configMap, openSourceFleet, type SourceFleet } from "../support/source-fleet.ts";
+import { type GitServer, openGitServer } from "#test/support/git-server.ts";
+import { configMap, openSourceFleet, type SourceFleet } from "#test/support/source-fleet.ts";
 
 let fleet: SourceFleet;
 let server: GitServer;

@@ -1,6 +1,6 @@
 /** The requests with which Helm 3.19 installs, upgrades, rolls back, tests and removes a release, in its order. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { SmallFleet } from "../support/boards/small-fleet.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 
 const namespace = "/api/v1/namespaces/default";
 const secrets = `${namespace}/secrets`;

@@ -2,11 +2,11 @@
 import { readdirSync } from "node:fs";
 import { delimiter, dirname } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { administrator } from "../support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { changeFiles, type FileChanges } from "../support/git-server.ts";
-import { ageKey, readEncrypted } from "../support/sops-files.ts";
-import { configMap, kustomizeProgram, openSourceFleet, type SourceFleet } from "../support/source-fleet.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { changeFiles, type FileChanges } from "#test/support/git-server.ts";
+import { ageKey, readEncrypted } from "#test/support/sops-files.ts";
+import { configMap, kustomizeProgram, openSourceFleet, type SourceFleet } from "#test/support/source-fleet.ts";
 
 let fleet: SourceFleet;
 

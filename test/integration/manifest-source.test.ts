@@ -3,17 +3,17 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { readBoardPins } from "../../src/api/rules/daemon-set/board-pins.ts";
-import { templateHash } from "../../src/api/rules/daemon-set/template-hash.ts";
-import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
-import { isClaimObject } from "../../src/capabilities/compose/contract/workload-data.ts";
-import { undoneAnnotation } from "../../src/capabilities/rollouts/contract/annotations.ts";
-import { pinsPatch } from "../../src/capabilities/rollouts/contract/pins/pins-patch.ts";
-import { readManifests } from "../../src/cli/objects/manifests.ts";
-import type { Loose } from "../support/apiserver/test-api.ts";
-import { converted } from "../support/capabilities/compose/contract/converted.ts";
-import { changeFiles, type FileChanges } from "../support/git-server.ts";
-import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "../support/source-fleet.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { accountTransport } from "#apiserver/authorization/account-transport.ts";
+import { isClaimObject } from "#capabilities/compose/contract/workload-data.ts";
+import { undoneAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { pinsPatch } from "#capabilities/rollouts/contract/pins/pins-patch.ts";
+import { readManifests } from "#cli/objects/manifests.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
+import { changeFiles, type FileChanges } from "#test/support/git-server.ts";
+import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "#test/support/source-fleet.ts";
 
 let fleet: SourceFleet;
 

@@ -1,7 +1,7 @@
 /** MqttBridges in a fleet with the real API server, controllers and slices: their Services, and what each board gets. */
 import { expect, it, onTestFinished } from "vitest";
-import type { Loose } from "../support/apiserver/test-api.ts";
-import { startTwoNamespaces } from "../support/two-namespaces.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
+import { startTwoNamespaces } from "#test/support/two-namespaces.ts";
 import { pod, service } from "./references/trial.ts";
 
 const orderKey = "MqttBridge team/readings";

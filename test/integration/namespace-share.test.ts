@@ -1,19 +1,15 @@
 /** The user `ann` has all rights in the namespace `team`, and none in `shop` or in the fleet. Requests go over HTTPS. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { ApiRequest, ApiTransport } from "../../src/api/exchange.ts";
-import { createOperations, type OperationsOptions } from "../../src/apiserver/operations/operations.ts";
-import {
-  backupListPath,
-  backupObjectsPath,
-  buildStateTags,
-} from "../../src/capabilities/backups/contract/backup-catalogue.ts";
-import type { BoardStreams } from "../../src/protocol/board-stream.ts";
-import { logRunsPath } from "../../src/protocol/log-runs.ts";
-import { sharePath } from "../../src/protocol/namespace-share.ts";
-import { administrator, type Loose, TestApi } from "../support/apiserver/test-api.ts";
-import { TestHttps } from "../support/apiserver/test-https.ts";
-import { SimulatedBoards } from "../support/capabilities/backups/leader/simulated-boards.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
+import type { ApiRequest, ApiTransport } from "#api/exchange.ts";
+import { createOperations, type OperationsOptions } from "#apiserver/operations/operations.ts";
+import { backupListPath, backupObjectsPath, buildStateTags } from "#capabilities/backups/contract/backup-catalogue.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import { logRunsPath } from "#protocol/log-runs.ts";
+import { sharePath } from "#protocol/namespace-share.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
+import { SimulatedBoards } from "#test/support/capabilities/backups/leader/simulated-boards.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 const fleet = await TestApi.open();
 const repository = new SimulatedBoards();

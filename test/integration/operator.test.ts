@@ -14,8 +14,8 @@ import {
   setHeaderOptions,
 } from "@kubernetes/client-node";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { TestHttps } from "../support/apiserver/test-https.ts";
-import { SmallFleet } from "../support/boards/small-fleet.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 
 const manifest = `
 apiVersion: apiextensions.k8s.io/v1

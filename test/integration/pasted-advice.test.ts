@@ -1,17 +1,17 @@
 /** Administrators paste the fleet's advice into a shell. Text that a namespace's user has written stays one word there. */
 import { expect, it } from "vitest";
-import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../src/api/kinds/pod.ts";
-import { findGroup } from "../../src/api/rules/applications/application-ref.ts";
-import { sourceAnnotation } from "../../src/api/rules/manifests/plan-prune.ts";
-import { beginSearch } from "../../src/capabilities/backups/contract/data-search.ts";
-import { planSearch } from "../../src/capabilities/backups/leader/search/plan.ts";
-import { projectLabel } from "../../src/capabilities/compose/contract/annotations.ts";
-import { dataLossCondition } from "../../src/capabilities/compose/contract/image-volumes.ts";
-import { describePlainValues } from "../../src/capabilities/compose/contract/plain-values.ts";
-import { waitingPods } from "../../src/telemetry/attention/waiting-pods.ts";
-import type { Loose } from "../support/apiserver/test-api.ts";
-import { converted } from "../support/capabilities/compose/contract/converted.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import { beginSearch } from "#capabilities/backups/contract/data-search.ts";
+import { planSearch } from "#capabilities/backups/leader/search/plan.ts";
+import { projectLabel } from "#capabilities/compose/contract/annotations.ts";
+import { dataLossCondition } from "#capabilities/compose/contract/image-volumes.ts";
+import { describePlainValues } from "#capabilities/compose/contract/plain-values.ts";
+import { waitingPods } from "#telemetry/attention/waiting-pods.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const text = "a;echo b";
 

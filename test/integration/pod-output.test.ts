@@ -1,17 +1,17 @@
 /** What a pod prints may contain secrets. It must reach neither the public topics nor `bramble report`. */
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import type { ApiTransport } from "../../src/api/exchange.ts";
-import { runtimeTimeZone } from "../../src/api/rules/cron-job/time-zone.ts";
-import { findNotReadyCause } from "../../src/capabilities/rollouts/contract/stages/member.ts";
-import { ApiClient } from "../../src/client/api-client.ts";
-import { SharedInformers } from "../../src/client/shared-informers.ts";
-import { silentLogger } from "../../src/lib/logger.ts";
-import { seededRandom } from "../../src/lib/random.ts";
-import { overviewPath } from "../../src/protocol/telemetry/overview.ts";
-import { Telemetry } from "../../src/telemetry/telemetry.ts";
-import { administrator, TestApi } from "../support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { makePod } from "../support/client/objects.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { findNotReadyCause } from "#capabilities/rollouts/contract/stages/member.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { overviewPath } from "#protocol/telemetry/overview.ts";
+import { Telemetry } from "#telemetry/telemetry.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { makePod } from "#test/support/client/objects.ts";
 
 const output = "cannot connect with hunter2";
 const home = "/api/v1/namespaces/default";

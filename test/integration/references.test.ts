@@ -1,7 +1,7 @@
 /** Tries every row of the table in `docs/references.md` as a user of another namespace. */
 import { expect, it, onTestFinished } from "vitest";
-import { readReferenceTable } from "../support/reference-table.ts";
-import { startTwoNamespaces } from "../support/two-namespaces.ts";
+import { readReferenceTable } from "#test/support/reference-table.ts";
+import { startTwoNamespaces } from "#test/support/two-namespaces.ts";
 import { bridgeTrials } from "./references/bridge-trials.ts";
 import { dataTrials } from "./references/data-trials.ts";
 import { ingressTrials } from "./references/ingress-trials.ts";

@@ -1,12 +1,12 @@
 /** Files that SOPS has encrypted, applied by a ManifestSource and by `bramble apply`. */
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { readAgeKeys } from "../../src/platform/host/age-keys.ts";
-import { administrator, type Loose } from "../support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { changeFiles, type FileChanges } from "../support/git-server.ts";
-import { ageKey, otherAgeKey, readEncrypted, readPlain, sopsFixtures } from "../support/sops-files.ts";
-import { mergePatch, openSourceFleet, type SourceFleet } from "../support/source-fleet.ts";
+import { readAgeKeys } from "#platform/host/age-keys.ts";
+import { administrator, type Loose } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { changeFiles, type FileChanges } from "#test/support/git-server.ts";
+import { ageKey, otherAgeKey, readEncrypted, readPlain, sopsFixtures } from "#test/support/sops-files.ts";
+import { mergePatch, openSourceFleet, type SourceFleet } from "#test/support/source-fleet.ts";
 
 let fleet: SourceFleet;
 

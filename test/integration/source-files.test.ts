@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { Loose } from "../support/apiserver/test-api.ts";
-import { changeFiles, type FileChanges } from "../support/git-server.ts";
-import { configMap, openSourceFleet, type SourceFleet } from "../support/source-fleet.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
+import { changeFiles, type FileChanges } from "#test/support/git-server.ts";
+import { configMap, openSourceFleet, type SourceFleet } from "#test/support/source-fleet.ts";
 
 let fleet: SourceFleet;
 

@@ -2,10 +2,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { foreignInstructions, instructionEffects } from "../../src/api/rules/manifests/foreign-instructions.ts";
-import { readUpdateSettings } from "../../src/capabilities/updates/contract/update-settings.ts";
-import { changeFiles, type FileChanges } from "../support/git-server.ts";
-import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "../support/source-fleet.ts";
+import { foreignInstructions, instructionEffects } from "#api/rules/manifests/foreign-instructions.ts";
+import { readUpdateSettings } from "#capabilities/updates/contract/update-settings.ts";
+import { changeFiles, type FileChanges } from "#test/support/git-server.ts";
+import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "#test/support/source-fleet.ts";
 
 let fleet: SourceFleet;
 

@@ -1,11 +1,11 @@
 /** A source's files are parsed by a process of the real program, within limits. */
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { type ParserLimits, parserProcess } from "../../src/capabilities/sources/linux/parser-process.ts";
-import type { SourceParser } from "../../src/capabilities/sources/linux/source-content.ts";
-import { changeFiles, type FileChanges } from "../support/git-server.ts";
-import { ageKey, readEncrypted } from "../support/sops-files.ts";
-import { configMap, openSourceFleet } from "../support/source-fleet.ts";
+import { type ParserLimits, parserProcess } from "#capabilities/sources/linux/parser-process.ts";
+import type { SourceParser } from "#capabilities/sources/linux/source-content.ts";
+import { changeFiles, type FileChanges } from "#test/support/git-server.ts";
+import { ageKey, readEncrypted } from "#test/support/sops-files.ts";
+import { configMap, openSourceFleet } from "#test/support/source-fleet.ts";
 
 const program = [process.execPath, join(import.meta.dirname, "../../src/daemon/main.ts")] as const;
 

@@ -1,8 +1,8 @@
 import { setTimeout } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { telemetryGate } from "../../src/apiserver/telemetry/telemetry-gate.ts";
-import { SmallFleet } from "../support/boards/small-fleet.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
+import { telemetryGate } from "#apiserver/telemetry/telemetry-gate.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 const root = "bramble/home/telemetry/v1";
 

@@ -2,27 +2,27 @@
 import { X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { z } from "zod";
-import { deploymentResource } from "../../src/api/kinds/apps/deployment.ts";
-import { podResource } from "../../src/api/kinds/pod.ts";
-import { secretResource } from "../../src/api/kinds/secret.ts";
-import { recordCertificate } from "../../src/apiserver/authentication/certificate-records.ts";
-import { boardRecordKey } from "../../src/apiserver/joining/board-record.ts";
-import { dismissExposures } from "../../src/capabilities/theft/cli/stolen-boards.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { recordCertificate } from "#apiserver/authentication/certificate-records.ts";
+import { boardRecordKey } from "#apiserver/joining/board-record.ts";
+import { dismissExposures } from "#capabilities/theft/cli/stolen-boards.ts";
 import {
   readTheftRecord,
   theftRecord,
   theftRecordName,
   unknownHolding,
-} from "../../src/capabilities/theft/contract/theft-record.ts";
-import { successBody } from "../../src/client/reply.ts";
-import { clientSigner } from "../../src/daemon/voter/fleet-key.ts";
-import { writeKubeconfig } from "../../src/platform/host/clients/kubeconfig.ts";
-import { systemClock } from "../../src/platform/host/system-clock.ts";
-import { exportKeyPem } from "../../src/platform/pki/board-key.ts";
-import { keyAlgorithm, loadX509, signingAlgorithm } from "../../src/platform/pki/x509.ts";
-import { ownNamespacesAnnotation } from "../../src/protocol/access/own-namespaces.ts";
-import { overviewPath } from "../../src/protocol/telemetry/overview.ts";
-import { type RunningVoter, runVoter } from "../support/running-voter.ts";
+} from "#capabilities/theft/contract/theft-record.ts";
+import { successBody } from "#client/reply.ts";
+import { clientSigner } from "#daemon/voter/fleet-key.ts";
+import { writeKubeconfig } from "#platform/host/clients/kubeconfig.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { exportKeyPem } from "#platform/pki/board-key.ts";
+import { keyAlgorithm, loadX509, signingAlgorithm } from "#platform/pki/x509.ts";
+import { ownNamespacesAnnotation } from "#protocol/access/own-namespaces.ts";
+import { overviewPath } from "#protocol/telemetry/overview.ts";
+import { type RunningVoter, runVoter } from "#test/support/running-voter.ts";
 
 const patiently = { timeout: 30_000, interval: 200 };
 const shop = "/api/v1/namespaces/shop";

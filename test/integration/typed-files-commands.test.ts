@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { administrator, TestApi } from "../support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { readEncrypted } from "../support/sops-files.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { readEncrypted } from "#test/support/sops-files.ts";
 
 const test = await TestApi.open();
 const scratch = mkdtempSync(join(tmpdir(), "bramble-typed-"));

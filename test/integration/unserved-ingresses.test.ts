@@ -1,7 +1,7 @@
 /** A user's Ingress of a class that the boards do not serve, when an administrator lets them serve that class. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { aRule } from "../support/capabilities/ingress/contract/ingresses.ts";
-import { startTwoNamespaces, type TwoNamespaces } from "../support/two-namespaces.ts";
+import { aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
+import { startTwoNamespaces, type TwoNamespaces } from "#test/support/two-namespaces.ts";
 import { annotated, expectRefused } from "./references/trial.ts";
 
 let namespaces: TwoNamespaces;

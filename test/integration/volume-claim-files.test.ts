@@ -4,30 +4,30 @@ import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { ownFeatures } from "../../src/api/declared-features.ts";
-import type { ApiPlugin } from "../../src/apiserver/api-plugin.ts";
-import { boardErrorToApi } from "../../src/apiserver/streams/board-refusal.ts";
-import { listTrashedOnDisk } from "../../src/capabilities/volumes/board/trash/trash.ts";
-import { ClaimFiles, FileConflictError } from "../../src/capabilities/volumes/contract/files/claim-files.ts";
-import { comparePositions } from "../../src/capabilities/volumes/contract/position.ts";
-import { boardDiskCalls } from "../../src/capabilities/volumes/linux/board-disk-calls.ts";
-import { filesSocketOpener, openUpload, saveDownload } from "../../src/capabilities/volumes/linux/files/client-ends.ts";
-import { lifetimes } from "../../src/lib/lifetimes.ts";
-import { MetricRegistry } from "../../src/lib/metrics.ts";
-import { HttpsTransport } from "../../src/platform/host/clients/https-transport.ts";
-import type { KubeconfigUser } from "../../src/platform/host/clients/read-kubeconfig.ts";
-import { TestHttps } from "../support/apiserver/test-https.ts";
-import { testDirectories } from "../support/capabilities/volumes/board/test-directories.ts";
-import { copyFixture, describeTree, laterClock } from "../support/capabilities/volumes/linux/copier/copy-fixture.ts";
-import { copy } from "../support/capabilities/volumes/linux/copier/loopback-copy.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { boardErrorToApi } from "#apiserver/streams/board-refusal.ts";
+import { listTrashedOnDisk } from "#capabilities/volumes/board/trash/trash.ts";
+import { ClaimFiles, FileConflictError } from "#capabilities/volumes/contract/files/claim-files.ts";
+import { comparePositions } from "#capabilities/volumes/contract/position.ts";
+import { boardDiskCalls } from "#capabilities/volumes/linux/board-disk-calls.ts";
+import { filesSocketOpener, openUpload, saveDownload } from "#capabilities/volumes/linux/files/client-ends.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
+import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
+import type { KubeconfigUser } from "#platform/host/clients/read-kubeconfig.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
+import { testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
+import { copyFixture, describeTree, laterClock } from "#test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
+import { copy } from "#test/support/capabilities/volumes/linux/copier/loopback-copy.ts";
 import {
   benchClaim,
   benchClaimPath,
   benchVolumePath,
   FilesBench,
-} from "../support/capabilities/volumes/linux/files-bench.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { eventually } from "../support/lib/eventually.ts";
+} from "#test/support/capabilities/volumes/linux/files-bench.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 
 const bench = await FilesBench.open();
 const recorded: string[] = [];

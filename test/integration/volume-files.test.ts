@@ -3,9 +3,9 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { checkVolumeFile } from "../../src/capabilities/volumes/linux/copy-volume.ts";
-import { UsageError } from "../../src/lib/errors.ts";
-import { brambleCommand } from "../support/cli/bramble-command.ts";
+import { checkVolumeFile } from "#capabilities/volumes/linux/copy-volume.ts";
+import { UsageError } from "#lib/errors.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "bramble-volume-files-"));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -1,16 +1,16 @@
 /** A user's Service may ask for a network that it has not got. Nobody else's write of that Service grants it. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { ApiObject } from "../../src/api/meta/object-meta.ts";
-import { applyObject } from "../../src/api/requests/apply-object.ts";
-import { recreateObject } from "../../src/api/requests/recreate-object.ts";
-import { backupListPath, backupObjectsPath } from "../../src/capabilities/backups/contract/backup-catalogue.ts";
-import { namespaceManifests } from "../../src/capabilities/backups/leader/namespace-objects.ts";
-import { networkGrant, networkRequest } from "../../src/capabilities/compose/contract/networks.ts";
-import { createSender } from "../../src/client/reply.ts";
-import { administrator, type Loose } from "../support/apiserver/test-api.ts";
-import { converted } from "../support/capabilities/compose/contract/converted.ts";
-import { brambleCommand, connectionTo } from "../support/cli/bramble-command.ts";
-import { startTwoNamespaces, type Tenant, type TwoNamespaces } from "../support/two-namespaces.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { applyObject } from "#api/requests/apply-object.ts";
+import { recreateObject } from "#api/requests/recreate-object.ts";
+import { backupListPath, backupObjectsPath } from "#capabilities/backups/contract/backup-catalogue.ts";
+import { namespaceManifests } from "#capabilities/backups/leader/namespace-objects.ts";
+import { networkGrant, networkRequest } from "#capabilities/compose/contract/networks.ts";
+import { createSender } from "#client/reply.ts";
+import { administrator, type Loose } from "#test/support/apiserver/test-api.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { startTwoNamespaces, type Tenant, type TwoNamespaces } from "#test/support/two-namespaces.ts";
 
 const name = "guest";
 const path = `/api/v1/namespaces/team/services/${name}`;

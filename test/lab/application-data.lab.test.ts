@@ -11,10 +11,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
-import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
-import { holdAnnotation } from "../../src/api/volume-names.ts";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
-import { type DockerRegistry, registryPassword, startDockerRegistry } from "../support/docker-registry.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { type DockerRegistry, registryPassword, startDockerRegistry } from "#test/support/docker-registry.ts";
 import { brambleProcess } from "./bramble-process.ts";
 import { describeFleet } from "./describe-fleet.ts";
 import { type Lab, upLab } from "./lab.ts";

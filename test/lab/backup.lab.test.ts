@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
-import { runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand, runLongCommand } from "#platform/host/run-command.ts";
 import { describeFleet } from "./describe-fleet.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram, enterBoard, startBramble } from "./lab-board.ts";

@@ -1,7 +1,7 @@
 /** The clock of a used board. It has no battery, and it is a directory: board-clock.c shows it to the board's programs. */
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { boardPaths } from "./lab-names.ts";
 
 const stepsMax = 4_000;

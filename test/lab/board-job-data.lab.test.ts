@@ -7,8 +7,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { sampleImageName } from "../../scripts/sample-image.ts";
-import { messageOf } from "../../src/lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
+import { sampleImageName } from "#scripts/sample-image.ts";
 import { readRunTable } from "./board-job-runs.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { boardPaths } from "./lab-names.ts";

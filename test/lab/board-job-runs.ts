@@ -1,6 +1,7 @@
 /** BoardJobs that run a script in the sample image, and their tables of runs. */
-import { sampleImageName } from "../../scripts/sample-image.ts";
-import { type RunTable, runTablePath, runTableSchema } from "../../src/capabilities/board-jobs/contract/run-table.ts";
+
+import { type RunTable, runTablePath, runTableSchema } from "#capabilities/board-jobs/contract/run-table.ts";
+import { sampleImageName } from "#scripts/sample-image.ts";
 import type { Lab } from "./lab.ts";
 
 interface Changes {

@@ -1,8 +1,8 @@
 /** A board that is like a real model: its card, its limits, and `likeness.py`, which does what changes over time. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../../src/lib/errors.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { UsageError } from "#lib/errors.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { limitBoard, memoryStatisticsOf, threadListsOf, writeLimit, writeLimitPath } from "./board-limits.ts";
 import { boardModels, card, type ModelName } from "./board-models.ts";
 import { makeLibrary } from "./lab-libraries.ts";

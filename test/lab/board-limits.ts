@@ -4,7 +4,7 @@
  */
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type BoardModel, card, periodUs } from "./board-models.ts";
 import { cgroupsRoot } from "./cgroups.ts";
 

@@ -1,7 +1,7 @@
 /** An administrator who changes the settings of a lab's boards. Only `/etc` and `/run` are a board's own. */
 import { expect } from "vitest";
-import { boardSettingsResource } from "../../src/capabilities/board-settings/contract/board-settings.ts";
-import { type BoardState, listBoardsIn } from "../../src/capabilities/board-settings/contract/board-settings-status.ts";
+import { boardSettingsResource } from "#capabilities/board-settings/contract/board-settings.ts";
+import { type BoardState, listBoardsIn } from "#capabilities/board-settings/contract/board-settings-status.ts";
 import type { Lab } from "./lab.ts";
 import { addLabUser } from "./lab-user.ts";
 import { eventually } from "./wait-until.ts";

@@ -1,7 +1,7 @@
 /** A fleet of 12 boards takes good and bad settings. `BRAMBLE_SETTINGS_BOARDS` sets another size, from 6 up. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { listBoardsIn } from "../../src/capabilities/board-settings/contract/board-settings-status.ts";
+import { listBoardsIn } from "#capabilities/board-settings/contract/board-settings-status.ts";
 import { settingsOf } from "./board-settings-user.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { boardPaths } from "./lab-names.ts";

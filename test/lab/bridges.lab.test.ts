@@ -10,7 +10,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand, runLongCommand } from "#platform/host/run-command.ts";
 import { openHomeServers } from "./home-servers.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";

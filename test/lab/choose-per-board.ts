@@ -1,4 +1,4 @@
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 /**
  * What a flag such as `--system` gives each board. A choice is `debian-13` for all boards, or `b2,b3=debian-13` for some, which

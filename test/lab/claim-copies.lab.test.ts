@@ -7,7 +7,7 @@
 
 import { spawn } from "node:child_process";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { startsSinceBoot } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";

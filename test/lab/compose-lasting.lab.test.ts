@@ -1,6 +1,6 @@
 /** The files that Compose services write outside their mounts, on a board with Docker and one with Podman. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { changeFiles } from "../support/git-server.ts";
+import { changeFiles } from "#test/support/git-server.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { addLabUser } from "./lab-user.ts";
 import { removeLab } from "./remove-lab.ts";

@@ -6,8 +6,8 @@
 
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { busyboxFiles, ownArchitecture, writeImage } from "../../scripts/write-image.ts";
-import { changeFiles } from "../support/git-server.ts";
+import { busyboxFiles, ownArchitecture, writeImage } from "#scripts/write-image.ts";
+import { changeFiles } from "#test/support/git-server.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { addLabUser, type LabUser } from "./lab-user.ts";
 import { removeLab } from "./remove-lab.ts";

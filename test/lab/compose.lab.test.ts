@@ -3,8 +3,8 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, write
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { type ImageFile, ownArchitecture, writeImage } from "../../scripts/write-image.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { type ImageFile, ownArchitecture, writeImage } from "#scripts/write-image.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { boardAddress } from "./lab-names.ts";

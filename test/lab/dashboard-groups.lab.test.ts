@@ -7,7 +7,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { type Browser, signIn } from "../dashboard/browser.ts";
+import { type Browser, signIn } from "#test/dashboard/browser.ts";
 import { askForSignIn } from "./dashboard-tasks/owner.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { openBrowser } from "./lab-browser.ts";

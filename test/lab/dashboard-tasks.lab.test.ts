@@ -4,7 +4,7 @@
  * @module-tag long
  */
 import { afterAll, beforeAll } from "vitest";
-import type { Browser } from "../dashboard/browser.ts";
+import type { Browser } from "#test/dashboard/browser.ts";
 import { describeAlertTasks } from "./dashboard-tasks/alert-tasks.ts";
 import { describeApplicationTasks } from "./dashboard-tasks/application-tasks.ts";
 import { describeBackupTasks } from "./dashboard-tasks/backup-tasks.ts";

@@ -7,7 +7,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Browser, signIn, violations, type WatchedPage } from "../dashboard/browser.ts";
+import { type Browser, signIn, violations, type WatchedPage } from "#test/dashboard/browser.ts";
 import { askForSignIn } from "./dashboard-tasks/owner.ts";
 import { podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";

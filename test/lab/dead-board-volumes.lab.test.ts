@@ -1,7 +1,7 @@
 /** One board of three dies, and one command lets its applications go on: from copies, from a backup, or empty. */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { messageOf } from "../../src/lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { boardPaths } from "./lab-names.ts";
 import { addLabUser } from "./lab-user.ts";

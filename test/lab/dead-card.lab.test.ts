@@ -8,7 +8,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, expect, it } from "vitest";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
 import { describeFleet } from "./describe-fleet.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram, enterBoard, startBramble } from "./lab-board.ts";

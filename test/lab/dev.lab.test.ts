@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, it, onTestFinished } from "vitest";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { openLab } from "./lab.ts";
 import { labDirectory } from "./lab-names.ts";
 import { removeLab } from "./remove-lab.ts";

@@ -5,13 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
-import { LevelStateBackend } from "../../src/platform/level/level-state-backend.ts";
-import {
-  type EncryptionStatus,
-  encryptionStatusSchema,
-  rotationSchema,
-} from "../../src/protocol/operations-exchange.ts";
-import { readConsistently } from "../support/changing-files.ts";
+import { LevelStateBackend } from "#platform/level/level-state-backend.ts";
+import { type EncryptionStatus, encryptionStatusSchema, rotationSchema } from "#protocol/operations-exchange.ts";
+import { readConsistently } from "#test/support/changing-files.ts";
 import { brambleProcess } from "./bramble-process.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { type Lab, upLab } from "./lab.ts";

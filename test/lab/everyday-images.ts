@@ -1,9 +1,9 @@
 /** Node-RED and PostgreSQL in images that behave like the official ones: with a VOLUME, an EXPOSE, and a user other than root. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { basename, join } from "node:path";
-import { type ImageFile, ownArchitecture, writeImage } from "../../scripts/write-image.ts";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
-import { postgresDirectory } from "../support/postgres-programs.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { type ImageFile, ownArchitecture, writeImage } from "#scripts/write-image.ts";
+import { postgresDirectory } from "#test/support/postgres-programs.ts";
 import { programFiles } from "./redis-image.ts";
 
 export const nodeRedImage = "nodered/node-red:4";

@@ -7,9 +7,9 @@
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { recordPrefix } from "../../src/capabilities/applications/contract/deleted/deleted-application.ts";
-import { runLongCommand, searchPath } from "../../src/platform/host/run-command.ts";
-import { postgresDirectory } from "../support/postgres-programs.ts";
+import { recordPrefix } from "#capabilities/applications/contract/deleted/deleted-application.ts";
+import { runLongCommand, searchPath } from "#platform/host/run-command.ts";
+import { postgresDirectory } from "#test/support/postgres-programs.ts";
 import { Owner } from "./dashboard-tasks/owner.ts";
 import type { Hands } from "./everyday/hands.ts";
 import { pageHands } from "./everyday/page-hands.ts";

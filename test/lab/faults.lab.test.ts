@@ -3,9 +3,9 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { fileStamps } from "../support/changing-files.ts";
-import { repetitions } from "../support/repetitions.ts";
-import { testRandom } from "../support/test-random.ts";
+import { fileStamps } from "#test/support/changing-files.ts";
+import { repetitions } from "#test/support/repetitions.ts";
+import { testRandom } from "#test/support/test-random.ts";
 import { brambleProcess, bytesToStorage } from "./bramble-process.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { containersOn, podsOf, podsOn } from "./fleet-view.ts";

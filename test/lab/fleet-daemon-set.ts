@@ -1,8 +1,8 @@
 /** A DaemonSet behind an ordinary Service on all boards of a large lab. By default it rolls out a quarter at a time. */
 import { z } from "zod";
-import { sampleImageName } from "../../scripts/sample-image.ts";
-import { messageOf } from "../../src/lib/errors.ts";
-import type { RunCommand } from "../../src/platform/host/run-command.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
+import { sampleImageName } from "#scripts/sample-image.ts";
 import type { FleetApi } from "./fleet-api.ts";
 import type { Lab } from "./lab.ts";
 import { waitUntil } from "./wait-until.ts";

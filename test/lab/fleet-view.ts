@@ -1,6 +1,6 @@
 /** What tests ask a lab's fleet, in their own words. */
 import { z } from "zod";
-import { messageOf } from "../../src/lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { Lab } from "./lab.ts";
 import { otherContainer } from "./used-board.ts";
 import { waitUntil } from "./wait-until.ts";

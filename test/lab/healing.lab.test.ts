@@ -5,9 +5,9 @@
  */
 import { dirname } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { nodeSchema } from "../../src/api/kinds/node.ts";
-import { healthOf } from "../../src/api/rules/board-health.ts";
+import { nodeSchema } from "#api/kinds/node.ts";
+import { healthOf } from "#api/rules/board-health.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { boardPaths } from "./lab-names.ts";

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { HistoryEntry } from "../../src/protocol/telemetry/history-entry.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 import { Owner } from "./dashboard-tasks/owner.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { openBrowser } from "./lab-browser.ts";

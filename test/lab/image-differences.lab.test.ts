@@ -6,8 +6,14 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { dockerArchive, file, makeImage, noise, shellLayer } from "../support/capabilities/images/board/made-image.ts";
-import { registryPassword } from "../support/docker-registry.ts";
+import {
+  dockerArchive,
+  file,
+  makeImage,
+  noise,
+  shellLayer,
+} from "#test/support/capabilities/images/board/made-image.ts";
+import { registryPassword } from "#test/support/docker-registry.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { startLabRegistry } from "./lab-registry.ts";
 import { addLabUser, type LabUser } from "./lab-user.ts";

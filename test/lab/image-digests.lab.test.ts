@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ownArchitecture } from "../../scripts/write-image.ts";
-import { loadedImageName } from "../../src/api/rules/images/pod-images.ts";
-import { imageSettingsMap } from "../../src/capabilities/images/contract/image-settings.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import { imageSettingsMap } from "#capabilities/images/contract/image-settings.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { ownArchitecture } from "#scripts/write-image.ts";
 import {
   dockerFormat,
   file,
@@ -14,8 +14,8 @@ import {
   makeImage,
   ociArchive,
   shellLayer,
-} from "../support/capabilities/images/board/made-image.ts";
-import { TestRegistry } from "../support/capabilities/images/board/test-registry.ts";
+} from "#test/support/capabilities/images/board/made-image.ts";
+import { TestRegistry } from "#test/support/capabilities/images/board/test-registry.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { joinAnew } from "./lab-fleet.ts";

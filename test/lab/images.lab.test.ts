@@ -8,9 +8,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { describeBlob, digestHex } from "../../src/capabilities/images/board/bytes.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
-import { signIn } from "../dashboard/browser.ts";
+import { describeBlob, digestHex } from "#capabilities/images/board/bytes.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { signIn } from "#test/dashboard/browser.ts";
 import {
   dockerArchive,
   file,
@@ -18,9 +18,9 @@ import {
   noise,
   ociArchive,
   shellLayer,
-} from "../support/capabilities/images/board/made-image.ts";
-import { type DockerRegistry, registryPassword, startDockerRegistry } from "../support/docker-registry.ts";
-import { repetitions } from "../support/repetitions.ts";
+} from "#test/support/capabilities/images/board/made-image.ts";
+import { type DockerRegistry, registryPassword, startDockerRegistry } from "#test/support/docker-registry.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { openBrowser } from "./lab-browser.ts";

@@ -1,5 +1,5 @@
 /** Commands in one of a lab's network namespaces. */
-import { type RunCommand, runCommand, runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
+import { type RunCommand, runCommand, runCommandWithPrefix } from "#platform/host/run-command.ts";
 import { namespacePath } from "./lab-names.ts";
 
 /** The start of a command line whose rest runs in the namespace. */

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type RunCommand, runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
+import { type RunCommand, runCommand, runLongCommand } from "#platform/host/run-command.ts";
 import { kubeconfigPath } from "./lab-names.ts";
 
 /** Where `scripts/setup test` unpacks Debian's kubectl. */

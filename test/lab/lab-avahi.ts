@@ -1,7 +1,7 @@
 /** Debian's Avahi in the namespaces of a lab, with which it ends. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import type { Lab } from "./lab.ts";
 import { labDirectory } from "./lab-names.ts";
 import { addVisitor } from "./lan.ts";

@@ -2,17 +2,17 @@
 import { spawn } from "node:child_process";
 import { chownSync, closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { engines } from "../../src/lib/engines.ts";
-import { UsageError } from "../../src/lib/errors.ts";
+import { engines } from "#lib/engines.ts";
+import { UsageError } from "#lib/errors.ts";
 import {
   commandSucceeds,
   type RunCommand,
   runCommand,
   runCommandWithPrefix,
   runLongCommand,
-} from "../../src/platform/host/run-command.ts";
-import { ping } from "../support/private-docker.ts";
-import { serviceUnit, testTimeZone } from "../support/service-settings.ts";
+} from "#platform/host/run-command.ts";
+import { ping } from "#test/support/private-docker.ts";
+import { serviceUnit, testTimeZone } from "#test/support/service-settings.ts";
 import { BoardClock } from "./board-clock.ts";
 import { endStalls, makeLike, onOneCore } from "./board-likeness.ts";
 import { type BoardPart, inPart } from "./board-limits.ts";

@@ -1,5 +1,5 @@
 /** A browser on a lab's LAN. On the machine itself, Chromium would abort its requests whenever another lab gets its address. */
-import { Browser } from "../dashboard/browser.ts";
+import { Browser } from "#test/dashboard/browser.ts";
 import type { Lab } from "./lab.ts";
 import { addVisitor } from "./lan.ts";
 

@@ -3,7 +3,7 @@ import { execFile, execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { messageOf, UsageError } from "../../src/lib/errors.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 
 const run = promisify(execFile);
 const repository = join(import.meta.dirname, "../..");

@@ -1,8 +1,8 @@
 /** What the clocks of a lab's boards need: a time server, and offsets as people type them. */
 import { join } from "node:path";
-import { parseDurationMs } from "../../src/lib/duration-text.ts";
-import { UsageError } from "../../src/lib/errors.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { parseDurationMs } from "#lib/duration-text.ts";
+import { UsageError } from "#lib/errors.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { BoardClock } from "./board-clock.ts";
 import { boardNamespace, boardPaths, namespacePath } from "./lab-names.ts";
 

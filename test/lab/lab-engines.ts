@@ -1,10 +1,10 @@
 /** The engines of a lab's boards. */
 import { rmSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type EngineName, engines } from "../../src/lib/engines.ts";
-import type { RunCommand } from "../../src/platform/host/run-command.ts";
-import { podmanService } from "../support/podman-service.ts";
-import { engineNamed } from "../support/test-engine.ts";
+import { type EngineName, engines } from "#lib/engines.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
+import { podmanService } from "#test/support/podman-service.ts";
+import { engineNamed } from "#test/support/test-engine.ts";
 import { choosePerBoard } from "./choose-per-board.ts";
 import { boardCgroup, boardPaths } from "./lab-names.ts";
 import type { LabBoard, LabRecord } from "./lab-record.ts";

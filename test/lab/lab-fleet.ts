@@ -1,6 +1,6 @@
 /** Makes one fleet of a lab's boards: the first founds it, the others join it by token. */
 import { join } from "node:path";
-import { siteLabel } from "../../src/api/board-labels.ts";
+import { siteLabel } from "#api/board-labels.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { brambleOf, runOn, startBramble } from "./lab-board.ts";
 import { writeLabKubeconfig } from "./lab-kubeconfig.ts";

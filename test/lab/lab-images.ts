@@ -2,9 +2,9 @@
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { sampleImageName, writeSampleImage } from "../../scripts/sample-image.ts";
-import { UsageError } from "../../src/lib/errors.ts";
-import { CommandError, runCommand } from "../../src/platform/host/run-command.ts";
+import { UsageError } from "#lib/errors.ts";
+import { CommandError, runCommand } from "#platform/host/run-command.ts";
+import { sampleImageName, writeSampleImage } from "#scripts/sample-image.ts";
 import { dockerOf, hasPower } from "./lab-board.ts";
 import type { LabRecord } from "./lab-record.ts";
 import { forEachBoard } from "./lab-size.ts";

@@ -2,8 +2,8 @@
 import { createHash, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf } from "../../src/lib/errors.ts";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
+import { messageOf } from "#lib/errors.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
 import { buildsDirectory } from "./lab-builds.ts";
 
 /** Compiles `name`.c, unless the machine has done so. Returns the library's path. Several processes may ask at once. */

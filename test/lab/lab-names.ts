@@ -1,6 +1,6 @@
 /** Everything a lab is called on its machine, so that labs do not meet and `down` finds all of it. */
 import { join } from "node:path";
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 const labsDirectory = "/var/lib/bramble-lab";
 

@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { z } from "zod";
-import { engineNames } from "../../src/lib/engines.ts";
-import { UsageError } from "../../src/lib/errors.ts";
+import { engineNames } from "#lib/engines.ts";
+import { UsageError } from "#lib/errors.ts";
 import { modelNames } from "./board-models.ts";
 import { boardPaths, labRecordPath, sitePaths } from "./lab-names.ts";
 import { ownSystem } from "./lab-systems.ts";

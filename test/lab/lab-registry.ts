@@ -1,6 +1,6 @@
 /** A registry on the first board of a lab, whose CA all boards trust. */
 import { readFileSync } from "node:fs";
-import { type DockerRegistry, startDockerRegistry } from "../support/docker-registry.ts";
+import { type DockerRegistry, startDockerRegistry } from "#test/support/docker-registry.ts";
 import type { Lab } from "./lab.ts";
 import { enterBoard } from "./lab-board.ts";
 import { boardPaths } from "./lab-names.ts";

@@ -2,7 +2,7 @@
  * The sites of a lab. Each is a namespace with a switch and a NAT router, whose uplink ends in the main LAN's namespace. That one
  * stands for the internet: it routes between the sites' public addresses and the main LAN, and drops everything else.
  */
-import { parseAddress } from "../../src/lib/ipv4.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 import { batchIn, runIn } from "./in-namespace.ts";
 import {
   boardAddress,

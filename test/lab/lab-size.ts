@@ -1,8 +1,8 @@
 /** What lets a small machine start a large lab. */
 import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { UsageError } from "../../src/lib/errors.ts";
-import { inParallel } from "../../src/lib/in-parallel.ts";
+import { UsageError } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 
 /** With more at a time, none is done sooner, and each may miss its time limit. */
 const boardsAtOnce = Math.max(4, 2 * availableParallelism());

@@ -1,5 +1,5 @@
 /** A ManifestSource in a lab, whose repository is on the machine's end of the lab's LAN. */
-import { type FileChanges, type GitServer, openGitServer } from "../support/git-server.ts";
+import { type FileChanges, type GitServer, openGitServer } from "#test/support/git-server.ts";
 import type { Lab } from "./lab.ts";
 import { uplinkAddress } from "./lab-names.ts";
 import { waitUntil } from "./wait-until.ts";

@@ -1,7 +1,7 @@
 /** Debian's sshd on a board of a lab. It ends with the board's power. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import type { Lab } from "./lab.ts";
 import { waitUntil } from "./wait-until.ts";
 

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { messageOf, UsageError } from "../../src/lib/errors.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { choosePerBoard } from "./choose-per-board.ts";
 
 export const cacheDirectory = "/var/cache/bramble-systems";

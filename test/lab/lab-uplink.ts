@@ -1,5 +1,5 @@
 /** A machine at the far end of a lab's uplink, whose bytes are counted, and whose link can be slowed and cut. */
-import { runCommandWithPrefix } from "../../src/platform/host/run-command.ts";
+import { runCommandWithPrefix } from "#platform/host/run-command.ts";
 import { boardAddress, boardNamespace, namespacePath } from "./lab-names.ts";
 import type { LabBoard, LabRecord } from "./lab-record.ts";
 import { layCable, setPort } from "./lan.ts";

@@ -2,11 +2,11 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { type Pod, podResource, podStatusText } from "../../src/api/kinds/pod.ts";
-import { isPodReady } from "../../src/api/kinds/pod-state.ts";
-import { ApiClient } from "../../src/client/api-client.ts";
-import { HttpsTransport } from "../../src/platform/host/clients/https-transport.ts";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
+import { type Pod, podResource, podStatusText } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
 import type { Lab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { administratorOf, serverOf } from "./lab-kubeconfig.ts";

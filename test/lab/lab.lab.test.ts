@@ -2,8 +2,8 @@
 import { existsSync, globSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { CommandError, runCommand } from "../../src/platform/host/run-command.ts";
-import { startOtherRun } from "../support/other-run.ts";
+import { CommandError, runCommand } from "#platform/host/run-command.ts";
+import { startOtherRun } from "#test/support/other-run.ts";
 import { onOneCore } from "./board-likeness.ts";
 import { inPart } from "./board-limits.ts";
 import { keptDirectory } from "./kept-logs.ts";

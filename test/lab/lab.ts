@@ -1,9 +1,9 @@
 /** A fleet of boards on one machine: the verbs of `scripts/lab`, for its command line and for tests. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../../src/lib/errors.ts";
-import type { RunCommand } from "../../src/platform/host/run-command.ts";
-import { testEngine } from "../support/test-engine.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
+import { testEngine } from "#test/support/test-engine.ts";
 import { BoardClock } from "./board-clock.ts";
 import { insertCard, stallCard } from "./board-likeness.ts";
 import { checkControllers } from "./board-limits.ts";

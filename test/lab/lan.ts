@@ -1,6 +1,6 @@
 /** The LAN of a lab: a bridge in a namespace of its own, a port a board, and an uplink to the machine. */
-import { UsageError } from "../../src/lib/errors.ts";
-import { CommandError, runCommand } from "../../src/platform/host/run-command.ts";
+import { UsageError } from "#lib/errors.ts";
+import { CommandError, runCommand } from "#platform/host/run-command.ts";
 import { batchIn, runIn } from "./in-namespace.ts";
 import {
   boardAddress,

@@ -2,8 +2,8 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
-import { makeNpmPackage } from "../../scripts/releasing/npm-package.ts";
-import { writeSampleImage } from "../../scripts/sample-image.ts";
+import { makeNpmPackage } from "#scripts/releasing/npm-package.ts";
+import { writeSampleImage } from "#scripts/sample-image.ts";
 import type { Lab } from "./lab.ts";
 
 export interface Outcome {

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { createInterface } from "node:readline";
-import type { Endpoint } from "../../src/lib/endpoint.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
 import type { Lab } from "./lab.ts";
 import { uplinkAddress } from "./lab-names.ts";
 import { eventually } from "./wait-until.ts";

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../../src/lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { firstLine } from "./first-line.ts";
 import { batchIn } from "./in-namespace.ts";
 import { namespacePath } from "./lab-names.ts";

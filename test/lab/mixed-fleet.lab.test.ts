@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { earlierReleases, systemsOfMixedFleets as systems } from "./earlier-releases.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { askFromPod, containersOn, podsOn } from "./fleet-view.ts";

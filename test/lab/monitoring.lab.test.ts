@@ -6,7 +6,7 @@
 import { dirname } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Browser } from "../dashboard/browser.ts";
+import type { Browser } from "#test/dashboard/browser.ts";
 import { podsOn } from "./fleet-view.ts";
 import { brokerPassword, type HomeServers, openHomeServers } from "./home-servers.ts";
 import { type Lab, upLab } from "./lab.ts";

@@ -1,5 +1,5 @@
 /** An image with this machine's Mosquitto and its clients. Its own command only waits. */
-import { ownArchitecture, writeImage } from "../../scripts/write-image.ts";
+import { ownArchitecture, writeImage } from "#scripts/write-image.ts";
 import { programFiles } from "./redis-image.ts";
 
 export const mosquittoImageName = "mosquitto:lab";

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { parse, stringify } from "yaml";
-import { runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand, runLongCommand } from "#platform/host/run-command.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { removeLab } from "./remove-lab.ts";

@@ -6,8 +6,14 @@
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
-import { dockerArchive, file, makeImage, noise, shellLayer } from "../support/capabilities/images/board/made-image.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import {
+  dockerArchive,
+  file,
+  makeImage,
+  noise,
+  shellLayer,
+} from "#test/support/capabilities/images/board/made-image.ts";
 import { containersOn, podsOf } from "./fleet-view.ts";
 import { runIn } from "./in-namespace.ts";
 import { type Lab, upLab } from "./lab.ts";

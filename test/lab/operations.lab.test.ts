@@ -16,9 +16,9 @@ import {
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
-import { readSecretKey, writeNewKey } from "../../src/capabilities/upgrades/linux/key-files.ts";
-import { writeReleaseLists } from "../../src/capabilities/upgrades/linux/list-release.ts";
-import { type FleetVoters, fleetVotersSchema, type VoterStatus } from "../../src/protocol/operations-exchange.ts";
+import { readSecretKey, writeNewKey } from "#capabilities/upgrades/linux/key-files.ts";
+import { writeReleaseLists } from "#capabilities/upgrades/linux/list-release.ts";
+import { type FleetVoters, fleetVotersSchema, type VoterStatus } from "#protocol/operations-exchange.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram, startBramble } from "./lab-board.ts";

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { testTimeZone } from "../support/service-settings.ts";
+import { testTimeZone } from "#test/support/service-settings.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { boardPaths, labDirectory } from "./lab-names.ts";
 import { removeLab } from "./remove-lab.ts";

@@ -1,8 +1,8 @@
 /** A lab's own registry: Debian's docker-registry at the gateway's address, without a password, for as long as the lab is up. */
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { RunCommand } from "../../src/platform/host/run-command.ts";
-import { startDockerRegistry } from "../support/docker-registry.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
+import { startDockerRegistry } from "#test/support/docker-registry.ts";
 import { enterNamespace } from "./in-namespace.ts";
 import { boardAddress, gatewayNumber, labDirectory, lanNamespace } from "./lab-names.ts";
 import type { LabRecord } from "./lab-record.ts";

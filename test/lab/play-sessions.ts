@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, it } from "vitest";
-import type { DockerRegistry } from "../support/docker-registry.ts";
+import type { DockerRegistry } from "#test/support/docker-registry.ts";
 import { toolsDirectory } from "./kubectl.ts";
 import { type LabRequest, openLab, upLab } from "./lab.ts";
 import { brambleProgram, dockerOf } from "./lab-board.ts";

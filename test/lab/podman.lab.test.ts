@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { sampleImageName } from "../../scripts/sample-image.ts";
+import { sampleImageName } from "#scripts/sample-image.ts";
 import { brambleProcess } from "./bramble-process.ts";
 import { containersOn } from "./fleet-view.ts";
 import { kubectlProgram } from "./kubectl.ts";

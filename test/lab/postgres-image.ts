@@ -2,9 +2,9 @@
 import { chmodSync, mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { type ImageFile, ownArchitecture, writeImage } from "../../scripts/write-image.ts";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
-import { asPostgres, postgresDirectory } from "../support/postgres-programs.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { type ImageFile, ownArchitecture, writeImage } from "#scripts/write-image.ts";
+import { asPostgres, postgresDirectory } from "#test/support/postgres-programs.ts";
 import { programFiles } from "./redis-image.ts";
 
 export const postgresImageName = "postgres:lab";

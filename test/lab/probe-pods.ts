@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { z } from "zod";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import type { Lab } from "./lab.ts";
 import { boardNamespace } from "./lab-names.ts";
 import { initOf } from "./namespace-processes.ts";

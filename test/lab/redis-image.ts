@@ -1,7 +1,7 @@
 /** An image that stands for `redis:7`, made from this machine's programs: a lab reaches no registry. */
 import { readFileSync, realpathSync } from "node:fs";
-import { busyboxFiles, type ImageFile, ownArchitecture, writeImage } from "../../scripts/write-image.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { busyboxFiles, type ImageFile, ownArchitecture, writeImage } from "#scripts/write-image.ts";
 
 /** In Debian's package redis-tools. The first is the server, too: its name decides. */
 const programs = { "redis-server": "/usr/bin/redis-check-rdb", "redis-cli": "/usr/bin/redis-cli" };

@@ -6,11 +6,11 @@
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { inventStory } from "../simulation/rehearsal/invent-story.ts";
-import { outcomeText, rehearse } from "../simulation/rehearsal/rehearse.ts";
-import { Sightings } from "../simulation/sometimes.ts";
-import { repetitions } from "../support/repetitions.ts";
-import { testRandom } from "../support/test-random.ts";
+import { inventStory } from "#test/simulation/rehearsal/invent-story.ts";
+import { outcomeText, rehearse } from "#test/simulation/rehearsal/rehearse.ts";
+import { Sightings } from "#test/simulation/sometimes.ts";
+import { repetitions } from "#test/support/repetitions.ts";
+import { testRandom } from "#test/support/test-random.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { waitUntilReady } from "./lab-fleet.ts";
 import { boardPaths, labDirectory } from "./lab-names.ts";

@@ -6,7 +6,7 @@ import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { finished } from "../support/apiserver/streams/run-kubectl.ts";
+import { finished } from "#test/support/apiserver/streams/run-kubectl.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { ownBuild } from "./lab-builds.ts";
 import { boardNamespace, boardPaths, labDirectory } from "./lab-names.ts";

@@ -1,7 +1,7 @@
 /** A namespace is deleted and made again while the board with its data is away. The board returns a month later. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { nodeResource } from "../../src/api/kinds/node.ts";
-import { volumeReportOf } from "../../src/capabilities/volumes/contract/volume-report.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { volumeReportOf } from "#capabilities/volumes/contract/volume-report.ts";
 import { containersOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { addLabUser } from "./lab-user.ts";

@@ -1,9 +1,9 @@
 /** The end of a lab, however it was left: everything is found by its names, nothing has to be remembered. */
 import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
-import { UsageError } from "../../src/lib/errors.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
-import { Owners } from "../support/owners.ts";
+import { UsageError } from "#lib/errors.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { Owners } from "#test/support/owners.ts";
 import { endStalls } from "./board-likeness.ts";
 import { removeCgroups } from "./cgroups.ts";
 import { setLogsAside } from "./kept-logs.ts";

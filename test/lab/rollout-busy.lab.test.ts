@@ -7,8 +7,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { sampleImageName } from "../../scripts/sample-image.ts";
-import { type Pod, podResource } from "../../src/api/kinds/pod.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { sampleImageName } from "#scripts/sample-image.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { addLabUser, type LabUser } from "./lab-user.ts";
 import { removeLab } from "./remove-lab.ts";

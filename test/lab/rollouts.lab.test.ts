@@ -4,8 +4,8 @@
  * @module-tag long
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { runtimeTimeZone } from "../../src/api/rules/cron-job/time-zone.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { podsOf, podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";

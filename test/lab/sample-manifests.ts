@@ -1,5 +1,5 @@
 /** Manifests that run the sample image. Their pods have the label `app`, and one container, `main`. */
-import { sampleImageName } from "../../scripts/sample-image.ts";
+import { sampleImageName } from "#scripts/sample-image.ts";
 
 interface Changes {
   readonly board?: string;

@@ -3,8 +3,8 @@
  * at the board. The file gets the ConfigMap that describes it to the fleet. Ends when it is killed.
  */
 import { renameSync, writeFileSync } from "node:fs";
-import { TestAuthority } from "../support/capabilities/ingress/linux/test-authority.ts";
-import { TestNames } from "../support/capabilities/ingress/linux/test-names.ts";
+import { TestAuthority } from "#test/support/capabilities/ingress/linux/test-authority.ts";
+import { TestNames } from "#test/support/capabilities/ingress/linux/test-names.ts";
 
 const [address = "", board = "", file = ""] = process.argv.slice(2);
 const names = await TestNames.start(address, board);

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { SignInProvider } from "../support/sign-in-provider.ts";
+import { SignInProvider } from "#test/support/sign-in-provider.ts";
 
 const [address = "", directory = ""] = process.argv.slice(2);
 const people = [{ sub: "anna", groups: ["operators"] }];

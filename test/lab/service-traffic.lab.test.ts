@@ -7,7 +7,7 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
-import { eventually } from "../support/lib/eventually.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { brambleProcess } from "./bramble-process.ts";
 import { podsOf } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";

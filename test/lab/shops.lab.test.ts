@@ -6,7 +6,7 @@
  */
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
-import { waitingListSchema } from "../../src/protocol/waiting-boards.ts";
+import { waitingListSchema } from "#protocol/waiting-boards.ts";
 import { describeFleet } from "./describe-fleet.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleOf, installBuild, powerOn, runOn, startBramble } from "./lab-board.ts";

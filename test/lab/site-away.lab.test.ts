@@ -3,7 +3,7 @@
 import { dirname } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { openView } from "../dashboard/open-view.ts";
+import { openView } from "#test/dashboard/open-view.ts";
 import { type HomeServers, openHomeServers } from "./home-servers.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";

@@ -1,10 +1,10 @@
 /** Three voters like a Raspberry Pi 3 do ordinary work, and none of it looks like a fault to the fleet. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runCommand } from "../../src/platform/host/run-command.ts";
-import { nodeStatusSchema } from "../../src/protocol/telemetry/node-telemetry.ts";
-import type { Browser } from "../dashboard/browser.ts";
-import { repetitions } from "../support/repetitions.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { nodeStatusSchema } from "#protocol/telemetry/node-telemetry.ts";
+import type { Browser } from "#test/dashboard/browser.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { askForSignIn } from "./dashboard-tasks/owner.ts";
 import { type HomeServers, openHomeServers } from "./home-servers.ts";
 import { type Lab, upLab } from "./lab.ts";

@@ -1,7 +1,7 @@
 /** A bridge's destination on a lab's LAN: Debian's Mosquitto with its default limits, and a subscriber that is slow. */
 import { connectAsync } from "mqtt";
-import { Door } from "../support/platform/mqtt/door.ts";
-import { Mosquitto } from "../support/platform/mqtt/mosquitto.ts";
+import { Door } from "#test/support/platform/mqtt/door.ts";
+import { Mosquitto } from "#test/support/platform/mqtt/mosquitto.ts";
 import type { Lab } from "./lab.ts";
 import { uplinkAddress } from "./lab-names.ts";
 

@@ -1,5 +1,5 @@
 /** The application `notes`, which has a standby and a copied claim, and the questions that the stories ask about it. */
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { containersOn } from "./fleet-view.ts";
 import type { Lab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";

@@ -1,6 +1,6 @@
 /** Fills a fleet of the boards b1 and b2 with what `test/fixtures/format-3` holds. */
 import { join } from "node:path";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import type { Lab } from "./lab.ts";
 import { boardPaths } from "./lab-names.ts";
 import { waitUntil } from "./wait-until.ts";

@@ -2,7 +2,7 @@
 
 import { readdirSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { testEngine } from "../support/test-engine.ts";
+import { testEngine } from "#test/support/test-engine.ts";
 import { describeFleet } from "./describe-fleet.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { removeLab } from "./remove-lab.ts";

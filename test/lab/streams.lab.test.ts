@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Kubectl, kubectls } from "../support/apiserver/streams/run-kubectl.ts";
+import { Kubectl, kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";

@@ -5,8 +5,8 @@
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { chartsPath, chartsSchema } from "../../src/capabilities/history/contract/charts.ts";
-import { nodeMeshSchema, nodeMetricsSchema, nodeStatusSchema } from "../../src/protocol/telemetry/node-telemetry.ts";
+import { chartsPath, chartsSchema } from "#capabilities/history/contract/charts.ts";
+import { nodeMeshSchema, nodeMetricsSchema, nodeStatusSchema } from "#protocol/telemetry/node-telemetry.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram, runOn } from "./lab-board.ts";
 import { boardPaths } from "./lab-names.ts";

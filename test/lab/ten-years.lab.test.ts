@@ -6,7 +6,7 @@
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { aCertificate } from "../support/capabilities/ingress/linux/a-certificate.ts";
+import { aCertificate } from "#test/support/capabilities/ingress/linux/a-certificate.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { boardPaths } from "./lab-names.ts";

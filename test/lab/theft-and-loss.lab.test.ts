@@ -8,9 +8,9 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { Command } from "../../src/platform/host/child-process.ts";
-import { readKubeconfig } from "../../src/platform/host/clients/read-kubeconfig.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import type { Command } from "#platform/host/child-process.ts";
+import { readKubeconfig } from "#platform/host/clients/read-kubeconfig.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { kubectlProgram } from "./kubectl.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";

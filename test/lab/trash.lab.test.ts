@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand, runLongCommand } from "#platform/host/run-command.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { joinAnew } from "./lab-fleet.ts";

@@ -7,8 +7,8 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { sampleImageName } from "../../scripts/sample-image.ts";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { sampleImageName } from "#scripts/sample-image.ts";
 import { lastRelease } from "./earlier-releases.ts";
 import { enterPodNetwork } from "./fleet-daemon-set.ts";
 import { containersOn } from "./fleet-view.ts";

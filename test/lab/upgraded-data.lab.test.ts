@@ -4,7 +4,7 @@
  * @module-tag long
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { earlierReleases } from "./earlier-releases.ts";
 import { containersOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";

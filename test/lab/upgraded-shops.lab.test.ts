@@ -4,8 +4,8 @@
  * @module-tag long
  */
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
-import { persistentVolumeClaimResource } from "../../src/api/kinds/persistent-volume-claim.ts";
-import { ownBoardOf, perBoardVolumeOf } from "../../src/api/rules/volumes/per-board-claims.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { ownBoardOf, perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
 import { describeFleet } from "./describe-fleet.ts";
 import { earlierReleases } from "./earlier-releases.ts";
 import { type Lab, upLab } from "./lab.ts";

@@ -1,5 +1,5 @@
 /** What runs on a used board beside bramble. Both servers answer `GET /hostname`. */
-import { busyboxFiles, ownArchitecture, writeImage } from "../../scripts/write-image.ts";
+import { busyboxFiles, ownArchitecture, writeImage } from "#scripts/write-image.ts";
 
 /** On every board with Docker: on Docker's bridge, with a published port. */
 export const otherContainer = { name: "family-album", image: "family/album:1", port: 8384 } as const;

@@ -3,7 +3,7 @@
  * `visit-site.ts NETWORK_NAMESPACE URL ADDRESS COMMAND…`. The URL's name resolves to the address.
  */
 import { execFileSync } from "node:child_process";
-import { Browser } from "../dashboard/browser.ts";
+import { Browser } from "#test/dashboard/browser.ts";
 
 /** Runs in the page, as the script of a site does that asks again after a lost connection. */
 const askUntilAnswered = `(async () => {

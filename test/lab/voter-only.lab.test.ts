@@ -8,10 +8,10 @@ import { mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from "no
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { runCommand } from "#platform/host/run-command.ts";
+import { fleetVotersSchema, votersPath } from "#protocol/operations-exchange.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import packageJson from "../../package.json" with { type: "json" };
-import { runCommand } from "../../src/platform/host/run-command.ts";
-import { fleetVotersSchema, votersPath } from "../../src/protocol/operations-exchange.ts";
-import { repetitions } from "../support/repetitions.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";

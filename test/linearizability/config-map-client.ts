@@ -4,8 +4,8 @@ import { Agent, request } from "node:https";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { z } from "zod";
-import { administratorOf, serverOf } from "../lab/lab-kubeconfig.ts";
-import type { LabBoard } from "../lab/lab-record.ts";
+import { administratorOf, serverOf } from "#test/lab/lab-kubeconfig.ts";
+import type { LabBoard } from "#test/lab/lab-record.ts";
 import type { Version } from "./versioned-register.ts";
 import type { NamedVersion } from "./watch-guarantees.ts";
 

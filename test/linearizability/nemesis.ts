@@ -1,14 +1,14 @@
 /** Breaks a lab of three voters one way at a time and makes it whole again. */
 
-import { unreachable } from "../../src/lib/assert.ts";
-import { transferPath } from "../../src/protocol/operations-exchange.ts";
-import { brambleProcess } from "../lab/bramble-process.ts";
-import { FleetApi } from "../lab/fleet-api.ts";
-import type { Lab } from "../lab/lab.ts";
-import { leaderOf } from "../lab/leader.ts";
-import { signal } from "../lab/namespace-processes.ts";
-import { waitUntil } from "../lab/wait-until.ts";
-import { testRandom } from "../support/test-random.ts";
+import { unreachable } from "#lib/assert.ts";
+import { transferPath } from "#protocol/operations-exchange.ts";
+import { brambleProcess } from "#test/lab/bramble-process.ts";
+import { FleetApi } from "#test/lab/fleet-api.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { leaderOf } from "#test/lab/leader.ts";
+import { signal } from "#test/lab/namespace-processes.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
+import { testRandom } from "#test/support/test-random.ts";
 
 const random = testRandom("followers");
 

@@ -1,7 +1,7 @@
 /** Clients that read, write and swap a few objects through every voter, and record what they were told. */
 import { setTimeout as pause } from "node:timers/promises";
-import { waitUntil } from "../lab/wait-until.ts";
-import { testRandom } from "../support/test-random.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
+import { testRandom } from "#test/support/test-random.ts";
 import type { ConfigMapClient, Reply } from "./config-map-client.ts";
 import type { History } from "./history.ts";
 import type { RegisterOp } from "./versioned-register.ts";

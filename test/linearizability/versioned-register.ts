@@ -1,5 +1,5 @@
 /** An object of the API as one cell: a value and the revision of its last change, which a write may compare. */
-import { unreachable } from "../../src/lib/assert.ts";
+import { unreachable } from "#lib/assert.ts";
 import type { SequentialModel } from "./check-linearizable.ts";
 
 export interface Version {

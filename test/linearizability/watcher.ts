@@ -1,6 +1,6 @@
 /** Follows the ConfigMaps from voter to voter, each time from the last revision it knows, and records what it is told. */
 import { setTimeout as pause } from "node:timers/promises";
-import { waitUntil } from "../lab/wait-until.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import type { ConfigMapClient, WatchLine } from "./config-map-client.ts";
 import type { NamedVersion, WatchRecord } from "./watch-guarantees.ts";
 

@@ -1,5 +1,5 @@
 /** The test files that run once more with the programs of other systems: those in which a program's version matters. */
-import { otherSystem, ownSystem } from "../lab/lab-systems.ts";
+import { otherSystem, ownSystem } from "#test/lab/lab-systems.ts";
 import type { Project } from "./selection.ts";
 
 interface AdapterFiles {

@@ -1,14 +1,7 @@
 /** Asks any voter on behalf of clients, and holds every answer against those that were given before. */
-import { assert } from "../../src/lib/assert.ts";
-import { NoLeaderError, OutcomeUnknownError } from "../../src/replication/ports.ts";
-import {
-  type KeyValue,
-  type Revision,
-  revision,
-  type StoreReader,
-  type Txn,
-  type TxnResult,
-} from "../../src/store/types.ts";
+import { assert } from "#lib/assert.ts";
+import { NoLeaderError, OutcomeUnknownError } from "#replication/ports.ts";
+import { type KeyValue, type Revision, revision, type StoreReader, type Txn, type TxnResult } from "#store/types.ts";
 import type { SimulatedVoter } from "./simulated-voter.ts";
 import type { Sightings } from "./sometimes.ts";
 

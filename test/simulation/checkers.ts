@@ -1,9 +1,9 @@
 /** Watches a fleet from outside and objects to the first thing that must never happen. */
-import { assert } from "../../src/lib/assert.ts";
-import { checkInvariants, invariantLogsMatch, invariantOneLeaderPerTerm } from "../../src/raft/invariants.ts";
-import { lastIndex, lastTerm, termAt } from "../../src/raft/log.ts";
-import type { HardState } from "../../src/raft/message.ts";
-import type { Raft } from "../../src/raft/raft.ts";
+import { assert } from "#lib/assert.ts";
+import { checkInvariants, invariantLogsMatch, invariantOneLeaderPerTerm } from "#raft/invariants.ts";
+import { lastIndex, lastTerm, termAt } from "#raft/log.ts";
+import type { HardState } from "#raft/message.ts";
+import type { Raft } from "#raft/raft.ts";
 import { CommittedHistory } from "./committed-history.ts";
 import type { SimulatedVoter } from "./simulated-voter.ts";
 import type { Sightings } from "./sometimes.ts";

@@ -1,9 +1,9 @@
 /** What the fleet is seen to have committed, and what follows from it for everybody (thesis, figure 3.2). */
-import { assert } from "../../src/lib/assert.ts";
-import { entryAt, lastIndex, termAt } from "../../src/raft/log.ts";
-import type { Entry, Peer } from "../../src/raft/message.ts";
-import type { Raft } from "../../src/raft/raft.ts";
-import type { StateReport } from "../../src/replication/state-agreement.ts";
+import { assert } from "#lib/assert.ts";
+import { entryAt, lastIndex, termAt } from "#raft/log.ts";
+import type { Entry, Peer } from "#raft/message.ts";
+import type { Raft } from "#raft/raft.ts";
+import type { StateReport } from "#replication/state-agreement.ts";
 
 interface Committed {
   readonly text: string;

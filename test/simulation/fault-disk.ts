@@ -1,7 +1,7 @@
 /** A disk in memory that takes its time, and whose unfinished writes are torn sector by sector when power fails. */
 import { crc32 } from "node:zlib";
-import type { Random } from "../../src/lib/random.ts";
-import type { Disk, DiskFile } from "../../src/replication/log/disk.ts";
+import type { Random } from "#lib/random.ts";
+import type { Disk, DiskFile } from "#replication/log/disk.ts";
 import type { VirtualTime } from "./virtual-time.ts";
 
 const sectorBytes = 512;

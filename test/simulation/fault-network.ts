@@ -1,6 +1,6 @@
 /** Links between voters that lose, delay, duplicate and reorder, and that can be cut in either direction. */
-import type { Random } from "../../src/lib/random.ts";
-import type { Member, VoterChannel, VoterId, VoterTransport } from "../../src/replication/ports.ts";
+import type { Random } from "#lib/random.ts";
+import type { Member, VoterChannel, VoterId, VoterTransport } from "#replication/ports.ts";
 import type { VirtualTime } from "./virtual-time.ts";
 
 type Handler = (from: VoterId, channel: VoterChannel, payload: Uint8Array) => void;

@@ -1,7 +1,7 @@
 /** A whole fleet of voters under one virtual time, with its workload, its faults and its checkers. */
-import { assert } from "../../src/lib/assert.ts";
-import { type Random, seededRandom } from "../../src/lib/random.ts";
-import type { Member, VoterId } from "../../src/replication/ports.ts";
+import { assert } from "#lib/assert.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
+import type { Member, VoterId } from "#replication/ports.ts";
 import { Ambushes } from "./ambushes.ts";
 import { Checkers } from "./checkers.ts";
 import { FaultNetwork } from "./fault-network.ts";

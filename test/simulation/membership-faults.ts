@@ -1,6 +1,6 @@
 /** Members that come, go and lead in turn while everything else goes on. */
-import { OperationalError, UsageError } from "../../src/lib/errors.ts";
-import { NoLeaderError, OutcomeUnknownError } from "../../src/replication/ports.ts";
+import { OperationalError, UsageError } from "#lib/errors.ts";
+import { NoLeaderError, OutcomeUnknownError } from "#replication/ports.ts";
 import type { Fleet } from "./fleet.ts";
 import { isolate } from "./network-faults.ts";
 import type { SimulatedVoter } from "./simulated-voter.ts";

@@ -1,7 +1,7 @@
 /** The clock of one process: it may run fast or slow, be wrong about the time of day, and stand still with its process. */
-import type { Clock } from "../../src/lib/clock.ts";
-import { type FleetDate, fleetDate } from "../../src/lib/dates.ts";
-import type { Random } from "../../src/lib/random.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type FleetDate, fleetDate } from "#lib/dates.ts";
+import type { Random } from "#lib/random.ts";
 import type { VirtualTime } from "./virtual-time.ts";
 
 /** Quartz is far better; a virtual machine that is short of a processor is not. */

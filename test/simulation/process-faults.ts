@@ -1,5 +1,5 @@
 /** Boards that lose power, processes that end or stand still, disks that are slow and clocks that are wrong. */
-import type { Member } from "../../src/replication/ports.ts";
+import type { Member } from "#replication/ports.ts";
 import type { Fleet } from "./fleet.ts";
 import type { SimulatedVoter } from "./simulated-voter.ts";
 

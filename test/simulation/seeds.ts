@@ -1,6 +1,6 @@
 /** How the seeds of a test run are shared out. */
 import { expect } from "vitest";
-import { repetitions } from "../support/repetitions.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { simulate } from "./simulate.ts";
 import { Sightings } from "./sometimes.ts";
 

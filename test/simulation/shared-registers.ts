@@ -1,9 +1,9 @@
 /** Registers that all clients read, write and swap at once; what they were told must have an order (linearizability). */
-import { assert } from "../../src/lib/assert.ts";
-import type { Random } from "../../src/lib/random.ts";
-import { revision, type Txn } from "../../src/store/types.ts";
-import { History } from "../linearizability/history.ts";
-import type { RegisterOp, Version } from "../linearizability/versioned-register.ts";
+import { assert } from "#lib/assert.ts";
+import type { Random } from "#lib/random.ts";
+import { revision, type Txn } from "#store/types.ts";
+import { History } from "#test/linearizability/history.ts";
+import type { RegisterOp, Version } from "#test/linearizability/versioned-register.ts";
 import type { Caller, Outcome } from "./caller.ts";
 import type { SimulatedVoter } from "./simulated-voter.ts";
 

@@ -1,5 +1,5 @@
 /** One seed: a fleet is harmed while clients work, then healed, and must become whole again. */
-import { assert } from "../../src/lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { harm, heal } from "./faults.ts";
 import { Fleet } from "./fleet.ts";
 import type { SimulatedVoter } from "./simulated-voter.ts";

@@ -1,12 +1,12 @@
 /** One voter that can lose power and start again: the real code on a disk, a network and a clock of the simulation. */
-import { silentLogger } from "../../src/lib/logger.ts";
-import { type Random, seededRandom } from "../../src/lib/random.ts";
-import { defaultRaftTuning } from "../../src/raft/raft.ts";
-import { openReplicatedStore } from "../../src/replication/open-replicated-store.ts";
-import type { Member, VoterId } from "../../src/replication/ports.ts";
-import type { ReplicatedVoter } from "../../src/replication/replicated-voter.ts";
-import type { ReplicationTuning } from "../../src/replication/tuning.ts";
-import { MemoryDisk, MemoryStateBackend } from "../support/store/memory-state-backend.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
+import { defaultRaftTuning } from "#raft/raft.ts";
+import { openReplicatedStore } from "#replication/open-replicated-store.ts";
+import type { Member, VoterId } from "#replication/ports.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
+import type { ReplicationTuning } from "#replication/tuning.ts";
+import { MemoryDisk, MemoryStateBackend } from "#test/support/store/memory-state-backend.ts";
 import { FaultDisk, type Platter } from "./fault-disk.ts";
 import type { FaultNetwork, SimulatedTransport } from "./fault-network.ts";
 import { ProcessClock } from "./process-clock.ts";

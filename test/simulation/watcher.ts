@@ -1,6 +1,6 @@
 /** A client that follows every change from voter to voter, and objects to what it misses, hears twice or too late. */
-import { assert } from "../../src/lib/assert.ts";
-import type { Random } from "../../src/lib/random.ts";
+import { assert } from "#lib/assert.ts";
+import type { Random } from "#lib/random.ts";
 import {
   type Revision,
   RevisionUnavailableError,
@@ -9,7 +9,7 @@ import {
   type StoreEvent,
   type StoreReader,
   type WatchBatch,
-} from "../../src/store/types.ts";
+} from "#store/types.ts";
 import type { SimulatedVoter } from "./simulated-voter.ts";
 import type { Sightings } from "./sometimes.ts";
 import type { VirtualTime } from "./virtual-time.ts";

@@ -1,7 +1,7 @@
 /** Clients that write and read through any voter, and remember exactly what they were promised. */
-import { assert } from "../../src/lib/assert.ts";
-import type { Random } from "../../src/lib/random.ts";
-import { type Revision, revision, type StoreReader } from "../../src/store/types.ts";
+import { assert } from "#lib/assert.ts";
+import type { Random } from "#lib/random.ts";
+import { type Revision, revision, type StoreReader } from "#store/types.ts";
 import { Caller } from "./caller.ts";
 import { SharedRegisters } from "./shared-registers.ts";
 import type { SimulatedVoter } from "./simulated-voter.ts";

@@ -3,7 +3,7 @@
  * space, and the programs of the system that `BRAMBLE_TEST_SYSTEM` names.
  */
 import { afterAll } from "vitest";
-import { fetchSystem, ownSystem, pathWith } from "../lab/lab-systems.ts";
+import { fetchSystem, ownSystem, pathWith } from "#test/lab/lab-systems.ts";
 import { enterScratchSpace, removeAbandonedScratchSpaces } from "./scratch-space.ts";
 import { serviceSetting, testTimeZone } from "./service-settings.ts";
 

@@ -1,8 +1,8 @@
 /** Reads directories in which a running program makes and removes files, as LevelDB does at every checkpoint. */
 import { lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { hasErrorCode } from "../../src/lib/errors.ts";
-import { waitUntil } from "../lab/wait-until.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 
 const readMsMax = 60_000;
 

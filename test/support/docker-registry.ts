@@ -7,13 +7,8 @@ import { request as httpsRequest } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import {
-  type RunCommand,
-  runCommand,
-  runCommandWithPrefix,
-  runLongCommand,
-} from "../../src/platform/host/run-command.ts";
-import type { MadeImage } from "./capabilities/images/board/made-image.ts";
+import { type RunCommand, runCommand, runCommandWithPrefix, runLongCommand } from "#platform/host/run-command.ts";
+import type { MadeImage } from "#test/support/capabilities/images/board/made-image.ts";
 import { freePort } from "./free-ports.ts";
 
 const startMsMax = 30_000;

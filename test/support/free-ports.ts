@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { hasErrorCode } from "../../src/lib/errors.ts";
+import { hasErrorCode } from "#lib/errors.ts";
 
 /** Below NodePorts and the kernel's ephemeral ports, which any connection could take before a test listens. */
 const portMin = 20_000;

@@ -1,5 +1,5 @@
 /** Feeds a parser with damaged copies of valid samples. A seed repeats its input exactly. */
-import { type Random, seededRandom } from "../../src/lib/random.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
 import { repetitions } from "./repetitions.ts";
 
 /** Far more than any input needs on a busy machine. */

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from "vitest";
-import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { sendUserWrite, userKinds } from "./namespace-user-writes.ts";
 import { startTwoNamespaces } from "./two-namespaces.ts";
 

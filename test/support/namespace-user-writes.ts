@@ -1,7 +1,7 @@
 /** Draws the writes of a user with `admin` in one namespace: any of Bramble's labels and annotations, on any kind. */
 import * as fc from "fast-check";
-import { declaredNames } from "../../scripts/annotations-document.ts";
-import type { Loose, LooseReply } from "./apiserver/test-api.ts";
+import { declaredNames } from "#scripts/annotations-document.ts";
+import type { Loose, LooseReply } from "#test/support/apiserver/test-api.ts";
 import type { Tenant } from "./two-namespaces.ts";
 
 export interface UserWrite {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { outageMs } from "../lab/requests-from-pod.ts";
+import { outageMs } from "#test/lab/requests-from-pod.ts";
 
 /** One request every 80 ms: `x` failed. */
 const requests = (text: string) => Array.from(text, (sign, at) => ({ sentMs: at * 80, answered: sign !== "x" }));

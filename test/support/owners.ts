@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { hasErrorCode } from "../../src/lib/errors.ts";
-import { identifyProcess } from "../../src/platform/host/lasting-process.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { identifyProcess } from "#platform/host/lasting-process.ts";
 
 /** The owners of one kind of thing, by the things' names. Needs root. */
 export class Owners {

@@ -2,8 +2,8 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { formatDebianArchive } from "../../scripts/releasing/debian-archive.ts";
-import { writeReleaseLists } from "../../src/capabilities/upgrades/linux/list-release.ts";
+import { writeReleaseLists } from "#capabilities/upgrades/linux/list-release.ts";
+import { formatDebianArchive } from "#scripts/releasing/debian-archive.ts";
 
 /** Returns the release's directory, which it makes in `folder`. */
 export async function installPackagedRelease(folder: string, version: string): Promise<string> {

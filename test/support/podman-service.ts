@@ -1,7 +1,7 @@
 /** Podman's service with the settings of an installed board, for a lab or a test. Neither has systemd. */
 import { mkdir, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { onDemandScript } from "../../src/platform/podman/on-demand-script.ts";
+import { onDemandScript } from "#platform/podman/on-demand-script.ts";
 import {
   conmonScript,
   eventLogLink,
@@ -9,8 +9,8 @@ import {
   podmanEnvironment,
   podmanFlags,
   podmanSettings,
-} from "../../src/platform/podman/podman-files.ts";
-import { fetchPodman } from "../lab/lab-systems.ts";
+} from "#platform/podman/podman-files.ts";
+import { fetchPodman } from "#test/lab/lab-systems.ts";
 
 /** Does the work of the socket unit: listens at the first argument, and passes the socket to the command that follows. */
 const socketUnit = `use Socket;

@@ -7,8 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
-import { boardMounts } from "../../src/platform/host/volumes/board-mounts.ts";
-import { waitUntil } from "../lab/wait-until.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { testTimeZone } from "./service-settings.ts";
 
 const run = promisify(execFile);

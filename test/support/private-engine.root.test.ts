@@ -1,8 +1,8 @@
 import { dirname } from "node:path";
 import { expect, it } from "vitest";
-import { runCommand } from "../../src/platform/host/run-command.ts";
-import { podmanRuntime } from "../../src/platform/podman/podman-runtime.ts";
-import { plainContainer } from "./agent/plain-container.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { podmanRuntime } from "#platform/podman/podman-runtime.ts";
+import { plainContainer } from "#test/support/agent/plain-container.ts";
 import { importBusybox } from "./private-docker.ts";
 import { startPrivatePodman } from "./private-engine.ts";
 

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { identifyProcess } from "../../src/platform/host/lasting-process.ts";
-import { runCommand } from "../../src/platform/host/run-command.ts";
+import { identifyProcess } from "#platform/host/lasting-process.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { startOtherRun } from "./other-run.ts";
 import { removeAbandonedScratchSpaces } from "./scratch-space.ts";
 

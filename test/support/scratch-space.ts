@@ -6,12 +6,12 @@ import { randomBytes } from "node:crypto";
 import { chmodSync, mkdirSync, readdirSync, realpathSync, rmdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { childrenOf } from "../../src/platform/host/frozen-process.ts";
-import { endProcess, identifyProcess, isRunning } from "../../src/platform/host/lasting-process.ts";
-import { readKernelFile } from "../../src/platform/host/measurements/kernel-text.ts";
-import { runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
-import { boardMounts } from "../../src/platform/host/volumes/board-mounts.ts";
-import { waitUntil } from "../lab/wait-until.ts";
+import { childrenOf } from "#platform/host/frozen-process.ts";
+import { endProcess, identifyProcess, isRunning } from "#platform/host/lasting-process.ts";
+import { readKernelFile } from "#platform/host/measurements/kernel-text.ts";
+import { runCommand, runLongCommand } from "#platform/host/run-command.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { Owners } from "./owners.ts";
 
 const owners = new Owners("scratch");

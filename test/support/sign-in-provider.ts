@@ -3,8 +3,8 @@ import { generateKeyPairSync } from "node:crypto";
 import { createServer, request } from "node:https";
 import type { AddressInfo } from "node:net";
 import { Provider } from "oidc-provider";
-import { createKeyAndCsr } from "../../src/platform/pki/board-key.ts";
-import { createFleetAuthority, openFleetAuthority } from "../../src/platform/pki/fleet-authority.ts";
+import { createKeyAndCsr } from "#platform/pki/board-key.ts";
+import { createFleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
 
 export interface Person {
   readonly sub: string;

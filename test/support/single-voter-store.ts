@@ -6,9 +6,9 @@ import {
   type NoMajorityError,
   type ReplicatedStore,
   type VoterId,
-} from "../../src/replication/ports.ts";
-import type { StoreReader, Txn, TxnResult } from "../../src/store/types.ts";
-import { DrivenMachine } from "./store/driven-machine.ts";
+} from "#replication/ports.ts";
+import type { StoreReader, Txn, TxnResult } from "#store/types.ts";
+import { DrivenMachine } from "#test/support/store/driven-machine.ts";
 
 const soleVoter = "b1.00000001" as VoterId;
 

@@ -1,5 +1,5 @@
-import { type EngineName, engineNames } from "../../src/lib/engines.ts";
-import { UsageError } from "../../src/lib/errors.ts";
+import { type EngineName, engineNames } from "#lib/engines.ts";
+import { UsageError } from "#lib/errors.ts";
 
 export function engineNamed(name: string): EngineName {
   const engine = engineNames.find((each) => each === name);

@@ -2,7 +2,7 @@
 import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
-import { listen } from "./capabilities/images/board/test-registry.ts";
+import { listen } from "#test/support/capabilities/images/board/test-registry.ts";
 
 export const proxyPassword = "p@ss-0f-proxy";
 const challenge = 'Basic realm="farm"';

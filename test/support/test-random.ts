@@ -1,7 +1,7 @@
 /** The source of random choices for tests that do not count through seeds of their own. */
 import { randomInt } from "node:crypto";
-import { fnv1a } from "../../src/lib/fnv.ts";
-import { type Random, seededRandom } from "../../src/lib/random.ts";
+import { fnv1a } from "#lib/fnv.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
 import { repetitions } from "./repetitions.ts";
 
 const variable = "BRAMBLE_TEST_SEED";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { parseGuide, parseTranscript, showsExpected, withWaitsOf } from "../lab/transcript.ts";
+import { parseGuide, parseTranscript, showsExpected, withWaitsOf } from "#test/lab/transcript.ts";
 
 describe("parseTranscript", () => {
   it("reads commands, what they are given, what they show, and how they end", () => {

@@ -1,9 +1,9 @@
 /** A fleet with the real API server, controllers and slices, in which a user has `admin` in `team` and no right in `shop`. */
 import { expect } from "vitest";
-import { accountTransport } from "../../src/apiserver/authorization/account-transport.ts";
-import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
-import type { ExtensionOptions, Loose, LooseReply } from "./apiserver/test-api.ts";
-import { SmallFleet } from "./boards/small-fleet.ts";
+import { accountTransport } from "#apiserver/authorization/account-transport.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import type { ExtensionOptions, Loose, LooseReply } from "#test/support/apiserver/test-api.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 
 type Method = "GET" | "POST" | "PATCH";
 type Send = (method: Method, path: string, body?: object) => Promise<LooseReply>;

@@ -1,7 +1,7 @@
 /** What a voter process is told at its start, and what it is asked and answers over Node's IPC channel. */
 import { z } from "zod";
-import type { Member, VoterId } from "../../src/replication/ports.ts";
-import { type Revision, revision, type Txn } from "../../src/store/types.ts";
+import type { Member, VoterId } from "#replication/ports.ts";
+import { type Revision, revision, type Txn } from "#store/types.ts";
 
 const voterId = z.string().transform((id) => id as VoterId);
 const modRevision = z.number().transform((value): Revision => revision(value));

@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { closeSync, mkdirSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { z } from "zod";
-import type { Member } from "../../src/replication/ports.ts";
-import type { Txn } from "../../src/store/types.ts";
+import type { Member } from "#replication/ports.ts";
+import type { Txn } from "#store/types.ts";
+import { address, TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 import { freePorts } from "./free-ports.ts";
-import { address, TestFleet } from "./platform/mqtt/test-fleet.ts";
 import {
   type Listing,
   listingSchema,

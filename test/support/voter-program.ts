@@ -1,11 +1,11 @@
 /** One voter as a program: broker, transport, log and state on a real disk, without API and agent; asked over IPC. */
 import { readFileSync } from "node:fs";
-import { unreachable } from "../../src/lib/assert.ts";
-import { messageOf } from "../../src/lib/errors.ts";
-import { pinoLogger } from "../../src/platform/host/pino-logger.ts";
-import type { ReplicatedVoter } from "../../src/replication/replicated-voter.ts";
-import { defaultReplicationTuning } from "../../src/replication/tuning.ts";
-import { openRealVoter } from "./platform/mqtt/real-voter.ts";
+import { unreachable } from "#lib/assert.ts";
+import { messageOf } from "#lib/errors.ts";
+import { pinoLogger } from "#platform/host/pino-logger.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
+import { defaultReplicationTuning } from "#replication/tuning.ts";
+import { openRealVoter } from "#test/support/platform/mqtt/real-voter.ts";
 import {
   type Listing,
   type Reading,

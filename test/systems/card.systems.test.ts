@@ -5,10 +5,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { messageOf } from "../../src/lib/errors.ts";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
-import { waitUntil } from "../lab/wait-until.ts";
+import { messageOf } from "#lib/errors.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { eventually } from "./fleet.ts";
 import { cacheDirectory, type PreparedSystem, prepareSystem } from "./prepare-system.ts";
 import { releaseFor, writeReleaseDisk } from "./release-disk.ts";

@@ -1,7 +1,7 @@
 /** A fleet of virtual machines, as its user reaches it from a laptop on the same LAN. */
-import { messageOf } from "../../src/lib/errors.ts";
-import { kubectlProgram } from "../lab/kubectl.ts";
-import { waitUntil } from "../lab/wait-until.ts";
+import { messageOf } from "#lib/errors.ts";
+import { kubectlProgram } from "#test/lab/kubectl.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { type Board, onLan } from "./virtual-machine.ts";
 
 /** Emulation on a busy machine turns seconds into minutes. */

@@ -1,5 +1,5 @@
 /** The objects of the story. Each board has its own, so that every step is seen to work on every system. */
-import { sampleImageName } from "../../scripts/sample-image.ts";
+import { sampleImageName } from "#scripts/sample-image.ts";
 import type { System } from "./systems.ts";
 
 const image = `image: "${sampleImageName}", imagePullPolicy: Never`;

@@ -5,10 +5,10 @@
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { kernelOf } from "../../scripts/image/kernel-files.ts";
-import { writeInitrd } from "../../scripts/image/make-initrd.ts";
-import { mirrorOptions } from "../../scripts/image/make-root.ts";
-import { runProgram } from "../../scripts/image/run-program.ts";
+import { kernelOf } from "#scripts/image/kernel-files.ts";
+import { writeInitrd } from "#scripts/image/make-initrd.ts";
+import { mirrorOptions } from "#scripts/image/make-root.ts";
+import { runProgram } from "#scripts/image/run-program.ts";
 import { addressOf, laptopAddress, type System } from "./systems.ts";
 
 export const cacheDirectory = process.env["BRAMBLE_SYSTEMS_CACHE"] || "/var/cache/bramble-virtual-machines";

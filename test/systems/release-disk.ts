@@ -1,9 +1,9 @@
 /** The disk that brings a release and the sample image to a system. */
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { architectures } from "../../scripts/releasing/architectures.ts";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { writeSampleImage } from "../../scripts/sample-image.ts";
+import { architectures } from "#scripts/releasing/architectures.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { writeSampleImage } from "#scripts/sample-image.ts";
 import type { PreparedSystem } from "./prepare-system.ts";
 import type { System } from "./systems.ts";
 

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, it } from "vitest";
-import { messageOf } from "../../src/lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import { type Fleet, fleetOn } from "./fleet.ts";
 import { cacheDirectory, prepareSystem } from "./prepare-system.ts";
 import { releaseFor, writeReleaseDisk } from "./release-disk.ts";

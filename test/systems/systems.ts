@@ -1,5 +1,5 @@
 /** The systems that the story is played on. Two of them form a fleet, so that each is the other's second board. */
-import type { EngineName } from "../../src/lib/engines.ts";
+import type { EngineName } from "#lib/engines.ts";
 
 export interface System {
   /** Also its host name, and the name of its Node. */

@@ -2,9 +2,9 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { ownArchitecture } from "../../scripts/write-image.ts";
-import { runLongCommand } from "../../src/platform/host/run-command.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { ownArchitecture } from "#scripts/write-image.ts";
 import type { PreparedSystem } from "./prepare-system.ts";
 import { addressOf, laptopAddress, type System } from "./systems.ts";
 

@@ -1,13 +1,13 @@
 /** A home with a voter on a cable, which is a lab's board, and the system of `wifi-system.ts` with its router. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runTool } from "../../scripts/releasing/run-tool.ts";
-import { messageOf } from "../../src/lib/errors.ts";
-import { quoteForShell } from "../../src/lib/quote-for-shell.ts";
-import type { Lab } from "../lab/lab.ts";
-import { boardAddress, lanNamespace } from "../lab/lab-names.ts";
-import { addVisitor } from "../lab/lan.ts";
-import { bridge } from "../lab/link-shape.ts";
+import { messageOf } from "#lib/errors.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { boardAddress, lanNamespace } from "#test/lab/lab-names.ts";
+import { addVisitor } from "#test/lab/lan.ts";
+import { bridge } from "#test/lab/link-shape.ts";
 import { type Fleet, fleetOn } from "./fleet.ts";
 import { cacheDirectory, type PreparedSystem } from "./prepare-system.ts";
 import { writeReleaseDisk } from "./release-disk.ts";

@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { quoteForShell } from "../../src/lib/quote-for-shell.ts";
-import { boardPaths } from "../lab/lab-names.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
+import { boardPaths } from "#test/lab/lab-names.ts";
 import { eventually } from "./fleet.ts";
 import { apply, expectServices, keepingPods, nextHost, voter } from "./wifi-checks.ts";
 import type { WifiHome } from "./wifi-home.ts";

@@ -1,13 +1,13 @@
 /** Two versions of a layer of real files, and what xdelta3 needs to get from one to the other. */
 import { appendFileSync, copyFileSync, mkdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { runLongCommand } from "../../../src/platform/host/run-command.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
 import {
   file,
   type MadeImage,
   makeImageOfLayers,
   shellLayer,
-} from "../../../test/support/capabilities/images/board/made-image.ts";
+} from "#test/support/capabilities/images/board/made-image.ts";
 import { tar } from "../../write-image.ts";
 
 /** The paths of two files. */

@@ -1,14 +1,14 @@
 /** A voter with a registry, and metered boards that are each a site of their own. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runLongCommand } from "../../../src/platform/host/run-command.ts";
-import type { Lab } from "../../../test/lab/lab.ts";
-import { brambleProgram, enterBoard } from "../../../test/lab/lab-board.ts";
-import { boardNamed } from "../../../test/lab/lab-record.ts";
-import { startLabRegistry } from "../../../test/lab/lab-registry.ts";
-import { sampleWorkload } from "../../../test/lab/sample-manifests.ts";
-import { dockerArchive, type MadeImage } from "../../../test/support/capabilities/images/board/made-image.ts";
-import { type DockerRegistry, registryPassword } from "../../../test/support/docker-registry.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { brambleProgram, enterBoard } from "#test/lab/lab-board.ts";
+import { boardNamed } from "#test/lab/lab-record.ts";
+import { startLabRegistry } from "#test/lab/lab-registry.ts";
+import { sampleWorkload } from "#test/lab/sample-manifests.ts";
+import { dockerArchive, type MadeImage } from "#test/support/capabilities/images/board/made-image.ts";
+import { type DockerRegistry, registryPassword } from "#test/support/docker-registry.ts";
 import type { LabShape } from "../on-lab.ts";
 
 /** The boards of the sites `s1` and on. */

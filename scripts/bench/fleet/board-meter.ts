@@ -1,14 +1,14 @@
 /** What one board of a lab uses: IP bytes in both directions, processor time and memory. */
 
-import { defaultPorts } from "../../../src/api/services/kept-ports.ts";
-import { hasErrorCode } from "../../../src/lib/errors.ts";
-import { runIn } from "../../../test/lab/in-namespace.ts";
-import type { Lab } from "../../../test/lab/lab.ts";
-import { boardNamespace } from "../../../test/lab/lab-names.ts";
-import { boardNamed } from "../../../test/lab/lab-record.ts";
-import { portOf } from "../../../test/lab/lan.ts";
-import { processesIn } from "../../../test/lab/namespace-processes.ts";
-import { readCounters } from "../../../test/lab/port-bytes.ts";
+import { defaultPorts } from "#api/services/kept-ports.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { runIn } from "#test/lab/in-namespace.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { boardNamespace } from "#test/lab/lab-names.ts";
+import { boardNamed } from "#test/lab/lab-record.ts";
+import { portOf } from "#test/lab/lan.ts";
+import { processesIn } from "#test/lab/namespace-processes.ts";
+import { readCounters } from "#test/lab/port-bytes.ts";
 import { boardMemory } from "../board-memory.ts";
 import { familyCpuSeconds } from "../process-figures.ts";
 

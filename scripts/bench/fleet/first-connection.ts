@@ -1,8 +1,8 @@
 /** How long a pod waits for its first connection to a pod at another site, and for a later one. */
-import { CommandError } from "../../../src/platform/host/run-command.ts";
-import { enterPodNetwork } from "../../../test/lab/fleet-daemon-set.ts";
-import type { PodView } from "../../../test/lab/fleet-view.ts";
-import type { Lab } from "../../../test/lab/lab.ts";
+import { CommandError } from "#platform/host/run-command.ts";
+import { enterPodNetwork } from "#test/lab/fleet-daemon-set.ts";
+import type { PodView } from "#test/lab/fleet-view.ts";
+import type { Lab } from "#test/lab/lab.ts";
 import { median } from "../statistics.ts";
 
 /** A connection that takes longer counts as `Infinity`. */

@@ -5,15 +5,15 @@
  * So do the builds, because 0.8.0's idle boards alone keep two cores busy.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import { messageOf, UsageError } from "../../../src/lib/errors.ts";
-import { FleetApi } from "../../../test/lab/fleet-api.ts";
-import { applyDaemonSet, waitForRollout } from "../../../test/lab/fleet-daemon-set.ts";
-import { podsOf } from "../../../test/lab/fleet-view.ts";
-import type { Lab } from "../../../test/lab/lab.ts";
-import { ownBuild } from "../../../test/lab/lab-builds.ts";
-import { readinessOf } from "../../../test/lab/lab-fleet.ts";
-import { boardNamed } from "../../../test/lab/lab-record.ts";
-import { leaderOf } from "../../../test/lab/leader.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { FleetApi } from "#test/lab/fleet-api.ts";
+import { applyDaemonSet, waitForRollout } from "#test/lab/fleet-daemon-set.ts";
+import { podsOf } from "#test/lab/fleet-view.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { ownBuild } from "#test/lab/lab-builds.ts";
+import { readinessOf } from "#test/lab/lab-fleet.ts";
+import { boardNamed } from "#test/lab/lab-record.ts";
+import { leaderOf } from "#test/lab/leader.ts";
 import type { BenchRun } from "../bench-run.ts";
 import { joinSimulatedBoards } from "../join-simulated-boards.ts";
 import { type LabShape, onNewLabs } from "../on-lab.ts";

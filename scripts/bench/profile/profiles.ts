@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { brambleProcess } from "../../../test/lab/bramble-process.ts";
-import type { Lab } from "../../../test/lab/lab.ts";
-import { waitUntil } from "../../../test/lab/wait-until.ts";
+import { brambleProcess } from "#test/lab/bramble-process.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { type CallTree, functionCosts, memoryTree, ownerCosts, timeTree, totalOf } from "./call-tree.ts";
 import { flameGraph } from "./flame-graph.ts";
 import { processKey } from "./process-key.ts";

@@ -1,9 +1,9 @@
 /** Records a run of the benchmarks whose figures the manual shows, and writes their page. */
 import { arch, cpus, loadavg, totalmem } from "node:os";
 import { join } from "node:path";
-import { UsageError } from "../../../src/lib/errors.ts";
-import { runCommand } from "../../../src/platform/host/run-command.ts";
-import { ownBuild } from "../../../test/lab/lab-builds.ts";
+import { UsageError } from "#lib/errors.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { ownBuild } from "#test/lab/lab-builds.ts";
 import type { BenchRun } from "../bench-run.ts";
 import { earlierRelease } from "../fleet/fleet.ts";
 import { benchLab } from "../on-lab.ts";

@@ -1,5 +1,5 @@
 /** Pods created a second by ten clients: a whole voter beside Kubernetes' API server with one etcd. */
-import type { Lab } from "../../../test/lab/lab.ts";
+import type { Lab } from "#test/lab/lab.ts";
 import { unscheduledRow } from "../api-rows.ts";
 import { kubernetesApi, labApi } from "../api-server.ts";
 import { measureRow } from "../api-turns.ts";

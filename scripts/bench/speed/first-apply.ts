@@ -1,10 +1,10 @@
 /** The first `kubectl apply` that each of three new voters like a Pi 3 meets, beside the earlier commit. */
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { runLongCommand } from "../../../src/platform/host/run-command.ts";
-import { brambleProcess } from "../../../test/lab/bramble-process.ts";
-import type { Lab } from "../../../test/lab/lab.ts";
-import { termOf } from "../../../test/lab/voter-metrics.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { brambleProcess } from "#test/lab/bramble-process.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { termOf } from "#test/lab/voter-metrics.ts";
 import { sampleImageName } from "../../sample-image.ts";
 import type { BenchRun } from "../bench-run.ts";
 import { onNewLabs } from "../on-lab.ts";

@@ -1,7 +1,7 @@
 /** `bramble get pods` beside `kubectl get pods`, on a voter and with the kubeconfig that Bramble wrote. */
 import { join } from "node:path";
-import type { Lab } from "../../../test/lab/lab.ts";
-import { boardPaths } from "../../../test/lab/lab-names.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { boardPaths } from "#test/lab/lab-names.ts";
 import type { BenchRun } from "../bench-run.ts";
 import { onLab } from "../on-lab.ts";
 import { figureOf, inTurns } from "./in-turns.ts";

@@ -1,7 +1,7 @@
 /** The memory of the `bramble` process on idle boards, beside the earlier commit. */
 import { setTimeout as pause } from "node:timers/promises";
-import { brambleProcess } from "../../../test/lab/bramble-process.ts";
-import type { Lab } from "../../../test/lab/lab.ts";
+import { brambleProcess } from "#test/lab/bramble-process.ts";
+import type { Lab } from "#test/lab/lab.ts";
 import type { BenchRun } from "../bench-run.ts";
 import { onNewLabs } from "../on-lab.ts";
 import { residentMb } from "../process-figures.ts";

@@ -1,6 +1,6 @@
 /** The current kubectl and API server of Kubernetes, from `scripts/kubernetes`. */
 import { join } from "node:path";
-import { runLongCommand } from "../../../src/platform/host/run-command.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
 import { leaves } from "../leftovers.ts";
 
 const script = join(import.meta.dirname, "../../kubernetes");

@@ -3,9 +3,9 @@
  * restarts ten containers with a network. With `--boards 1`, the board is its fleet's only voter.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import { runLongCommand } from "../../../src/platform/host/run-command.ts";
-import type { Lab } from "../../../test/lab/lab.ts";
-import { boardNamespace, namespacePath } from "../../../test/lab/lab-names.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { boardNamespace, namespacePath } from "#test/lab/lab-names.ts";
 import { sampleImageName } from "../../sample-image.ts";
 import type { BenchRun } from "../bench-run.ts";
 import { DeployedPods } from "../deployed-pods.ts";

@@ -1,6 +1,6 @@
 /** This checkout beside an earlier commit, kubectl, Docker and Kubernetes: one table of ratios. */
-import { messageOf, UsageError } from "../../../src/lib/errors.ts";
-import { makeBuild } from "../../../test/lab/lab-builds.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { makeBuild } from "#test/lab/lab-builds.ts";
 import type { BenchRun } from "../bench-run.ts";
 import type { Figures } from "../figures.ts";
 import { create } from "./create.ts";

@@ -1,10 +1,10 @@
 /** A DaemonSet's new template on 200 simulated boards: beside the earlier commit, and on a voter with little memory. */
-import { boardModels } from "../../../test/lab/board-models.ts";
-import { brambleProcess } from "../../../test/lab/bramble-process.ts";
-import type { Lab } from "../../../test/lab/lab.ts";
-import { ownBuild } from "../../../test/lab/lab-builds.ts";
-import { waitUntilReady } from "../../../test/lab/lab-fleet.ts";
-import { eventually } from "../../../test/lab/wait-until.ts";
+import { boardModels } from "#test/lab/board-models.ts";
+import { brambleProcess } from "#test/lab/bramble-process.ts";
+import type { Lab } from "#test/lab/lab.ts";
+import { ownBuild } from "#test/lab/lab-builds.ts";
+import { waitUntilReady } from "#test/lab/lab-fleet.ts";
+import { eventually } from "#test/lab/wait-until.ts";
 import type { BenchRun } from "../bench-run.ts";
 import { rollOut } from "../daemon-set-rollout.ts";
 import { joinSimulatedBoards } from "../join-simulated-boards.ts";

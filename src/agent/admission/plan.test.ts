@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { makeNode, makePod } from "../../../test/support/client/objects.ts";
+import { makeNode, makePod } from "#test/support/client/objects.ts";
 import { planAdmission } from "./plan.ts";
 
 const node = makeNode("b1", {

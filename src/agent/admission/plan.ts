@@ -3,16 +3,16 @@
  * pods that fit, but a user (`spec.nodeName`) or another scheduler can bind any pod.
  */
 
-import { isBoardResource } from "../../api/board-resources.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { containersOf } from "../../api/kinds/pod-state.ts";
-import { hostWideSysctls } from "../../api/kinds/pod-sysctls.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { hasHostPortConflict } from "../../api/rules/scheduling/host-port-conflict.ts";
-import { matchesNodeSelectorAndAffinity } from "../../api/rules/scheduling/node-affinity.ts";
-import { findShortages, type Shortage } from "../../api/rules/scheduling/shortages.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import { isBoardResource } from "#api/board-resources.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf } from "#api/kinds/pod-state.ts";
+import { hostWideSysctls } from "#api/kinds/pod-sysctls.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { hasHostPortConflict } from "#api/rules/scheduling/host-port-conflict.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import { findShortages, type Shortage } from "#api/rules/scheduling/shortages.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { appArmorOf } from "../pod/container-security.ts";
 import type { BoardFacts } from "../ports/machine.ts";
 

@@ -2,10 +2,10 @@
  * Admits or refuses each new pod before anything is created for it, and reports refused pods as failed. A pod whose
  * containers or directory exist is never refused, even after a restart without a voter.
  */
-import type { Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { formatTime } from "../../api/meta/time.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { formatTime } from "#api/meta/time.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { type BoardAbilities, planAdmission, type Refusal } from "./plan.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { makePod } from "../../../test/support/client/objects.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { findExceededDiskLimit, partsWithDiskLimits } from "./disk-limits.ts";
 
 const container = (name: string, limit?: string) => ({

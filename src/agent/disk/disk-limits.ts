@@ -1,7 +1,7 @@
 /** Checks whether a pod uses more disk space than its limits allow. Pure. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { addQuantities, formatQuantity, parseQuantity, quantityValue } from "../../api/meta/quantity.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { addQuantities, formatQuantity, parseQuantity, quantityValue } from "#api/meta/quantity.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 /** A pod's disk usage, in bytes. */
 export interface WrittenBytes {

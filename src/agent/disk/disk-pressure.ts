@@ -1,7 +1,7 @@
 /**
  * Decides when a disk of the board is too full, and when it has enough space again. Uses a kubelet's thresholds. Pure.
  */
-import { defaultUpkeep, type UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { defaultUpkeep, type UpkeepSettings } from "#api/rules/node-pressure/upkeep-settings.ts";
 import type { DiskSpace } from "../ports/machine.ts";
 
 export interface Marks {

@@ -1,8 +1,8 @@
 /** Computes how much a disk is written a day, and whether that wears out a card. Pure. */
 
-import { lifetimes } from "../../lib/lifetimes.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import type { DiskWrites } from "../../protocol/telemetry/node-telemetry.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { DiskWrites } from "#protocol/telemetry/node-telemetry.ts";
 
 /** A disk's counters at one moment. */
 export interface WriteSample {

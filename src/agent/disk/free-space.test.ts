@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { defaultUpkeep, parseEvictionThresholds } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { defaultUpkeep, parseEvictionThresholds } from "#api/rules/node-pressure/upkeep-settings.ts";
 import { FreeSpace } from "./free-space.ts";
 
 it.each([

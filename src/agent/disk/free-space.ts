@@ -2,9 +2,9 @@
  * The one owner of a board's free space. It knows every limit at which the board removes spare data, and so answers
  * whether some bytes will stay (`docs/design/trash.md`). Pure.
  */
-import { resolveThreshold, type UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import { assert } from "../../lib/assert.ts";
-import { memoize } from "../../lib/memoize.ts";
+import { resolveThreshold, type UpkeepSettings } from "#api/rules/node-pressure/upkeep-settings.ts";
+import { assert } from "#lib/assert.ts";
+import { memoize } from "#lib/memoize.ts";
 import type { DiskSpace } from "../ports/machine.ts";
 import { dataMarks, type Marks, toImageMarks } from "./disk-pressure.ts";
 

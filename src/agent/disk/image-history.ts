@@ -5,11 +5,11 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { readBuildTag } from "../../api/rules/images/image-name.ts";
-import { type Clock, kernelNow } from "../../lib/clock.ts";
-import { type KernelDate, kernelDate, laterOf } from "../../lib/dates.ts";
-import { hasErrorCode, messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import { readBuildTag } from "#api/rules/images/image-name.ts";
+import { type Clock, kernelNow } from "#lib/clock.ts";
+import { type KernelDate, kernelDate, laterOf } from "#lib/dates.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
 import type { Runtime, StoredImage } from "../ports/runtime.ts";
 
 const unknownDate = kernelDate(0);

@@ -1,7 +1,7 @@
 /** Evicts pods that write more to the board's disk than their own limits allow. Measures only pods with such limits. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import type { Part } from "../../lib/parts/part-loop.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import type { Part } from "#lib/parts/part-loop.ts";
 import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import type { Eviction } from "../pod/eviction.ts";
 import { label, observePods } from "../pod/observed-pod.ts";

@@ -1,5 +1,5 @@
 /** Finds the images that CronJobs and stopped workloads will need, and decides when they go nevertheless. Pure. */
-import { fullImageName, readBuildTag, repositoryOf } from "../../api/rules/images/image-name.ts";
+import { fullImageName, readBuildTag, repositoryOf } from "#api/rules/images/image-name.ts";
 import type { DiskSpace } from "../ports/machine.ts";
 import type { StoredImage } from "../ports/runtime.ts";
 import { type Marks, needsSpace } from "./disk-pressure.ts";

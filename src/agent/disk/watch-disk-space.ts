@@ -1,9 +1,9 @@
 /** Removes unused images when the disk fills up, and reports disk pressure if that does not help. */
-import { repositoryOf } from "../../api/rules/images/image-name.ts";
-import { type Clock, kernelNow } from "../../lib/clock.ts";
-import { type KernelDate, kernelDate, laterOf, msBetween } from "../../lib/dates.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Part } from "../../lib/parts/part-loop.ts";
+import { repositoryOf } from "#api/rules/images/image-name.ts";
+import { type Clock, kernelNow } from "#lib/clock.ts";
+import { type KernelDate, kernelDate, laterOf, msBetween } from "#lib/dates.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Part } from "#lib/parts/part-loop.ts";
 import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import { label } from "../pod/observed-pod.ts";

@@ -2,10 +2,10 @@
  * Connects to the container engine: waits until it answers, adopts its containers, follows its events, and reconnects when
  * it stops. A frozen engine keeps its event stream open, so it is also pinged.
  */
-import { endsWithin, pulseMs } from "../../lib/clock.ts";
-import { type EngineName, engines } from "../../lib/engines.ts";
-import { type Fault, FaultError } from "../../lib/parts/fault.ts";
-import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
+import { endsWithin, pulseMs } from "#lib/clock.ts";
+import { type EngineName, engines } from "#lib/engines.ts";
+import { type Fault, FaultError } from "#lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { ContainerChange, Runtime, RuntimeContainer } from "../ports/runtime.ts";

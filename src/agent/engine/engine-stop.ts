@@ -2,8 +2,8 @@
  * Terminates all pods gracefully before the engine stops: the engine itself would neither run hooks nor stop containers
  * in order. The pods start again once the engine is back, or if it does not stop.
  */
-import type { Clock } from "../../lib/clock.ts";
-import type { Logger } from "../../lib/logger.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
 import { waitAtMost } from "../pod/leave-services.ts";
 import type { Runtime } from "../ports/runtime.ts";
 

@@ -2,10 +2,10 @@
 import { open, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { kernelDate } from "../../lib/dates.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
+import { kernelDate } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { label } from "../pod/observed-pod.ts";
 import { podsWithFiles } from "../pod/pods-with-files.ts";
 import type { RuntimeContainer } from "../ports/runtime.ts";

@@ -2,7 +2,7 @@
  * Lets an ended container start again, and shows each of its runs as a container with its own id, labels and log. An engine
  * can neither change labels nor remember an earlier run, so a file in the pod's directory has both.
  */
-import { sameJson } from "../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { label } from "../pod/observed-pod.ts";
 import {
   asideSuffix,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { podObject } from "../../../test/support/agent/test-board.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { podSchema } from "../../api/kinds/pod.ts";
-import type { ReportItem } from "../../protocol/board-link.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import type { ReportItem } from "#protocol/board-link.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { EventRecorder } from "./event-recorder.ts";
 
 describe("EventRecorder", () => {

@@ -1,10 +1,10 @@
 /** Records events about pods and other objects. Repetitions are counted, and reported less and less often. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { forgetOldest, forgetWhile } from "../../lib/forget-oldest.ts";
-import type { ReportItem } from "../../protocol/board-link.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { forgetOldest, forgetWhile } from "#lib/forget-oldest.ts";
+import type { ReportItem } from "#protocol/board-link.ts";
 
 const rememberedMax = 300;
 /** By then the event has expired on the voters, so a repetition is a new one. */

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { podObject, TestSliceStore } from "../../../test/support/agent/test-board.ts";
-import { TestVoter } from "../../../test/support/agent/test-voter.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { podObject, TestSliceStore } from "#test/support/agent/test-board.ts";
+import { TestVoter } from "#test/support/agent/test-voter.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { AgentSession } from "./agent-session.ts";
 import { passingMsMax } from "./passing-item.ts";
 import { SliceHolder } from "./slice-holder.ts";

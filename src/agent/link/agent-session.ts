@@ -2,11 +2,11 @@
  * The board's side of the link to its home voter. Every connection starts a session: the board sends the digest of its
  * slice, receives numbered changes, and repeats each report until it is acknowledged.
  */
-import { backoffMs } from "../../lib/backoff.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Random } from "../../lib/random.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Random } from "#lib/random.ts";
 import {
   type AgentLink,
   ackSchema,
@@ -17,8 +17,8 @@ import {
   type ReportItem,
   type SliceMessage,
   sliceMessageSchema,
-} from "../../protocol/board-link.ts";
-import type { PartQuestion } from "../../protocol/slice-parts.ts";
+} from "#protocol/board-link.ts";
+import type { PartQuestion } from "#protocol/slice-parts.ts";
 import { PartCollector } from "./part-collector.ts";
 import { isPassingItem, passingMsMax } from "./passing-item.ts";
 import { ReportQueue } from "./report-queue.ts";

@@ -3,11 +3,11 @@
  * entries are missing, it also holds the next request to the voter.
  */
 import { z } from "zod";
-import { type FleetHeld, type SliceObject, sliceKey } from "../../protocol/board-link.ts";
-import { applyPatch, isPatchable, type PatchableSlice } from "../../protocol/endpoint-patch.ts";
-import { arcStart, FleetDigest, ringPositionOf } from "../../protocol/fleet-digest.ts";
-import type { FleetChange, FleetMessage, FleetQuestion, RingRange } from "../../protocol/fleet-part.ts";
-import { policyPeerKind } from "../../protocol/policy-peer.ts";
+import { type FleetHeld, type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import { applyPatch, isPatchable, type PatchableSlice } from "#protocol/endpoint-patch.ts";
+import { arcStart, FleetDigest, ringPositionOf } from "#protocol/fleet-digest.ts";
+import type { FleetChange, FleetMessage, FleetQuestion, RingRange } from "#protocol/fleet-part.ts";
+import { policyPeerKind } from "#protocol/policy-peer.ts";
 import type { FleetStore } from "../ports/slice-store.ts";
 
 /** Kinds whose changes cause no disk write: they change often, and are useless to a board that starts offline. */

@@ -1,16 +1,11 @@
 /** Keeps the board's Services and endpoints current: applies the voter's messages in order, and requests missing ones. */
-import { type BackoffLimits, backoffMs } from "../../lib/backoff.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Random } from "../../lib/random.ts";
-import type { AgentLink, FleetHeld } from "../../protocol/board-link.ts";
-import {
-  type FleetChange,
-  type FleetMessage,
-  type FleetQuestion,
-  fleetMessageSchema,
-} from "../../protocol/fleet-part.ts";
+import { type BackoffLimits, backoffMs } from "#lib/backoff.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Random } from "#lib/random.ts";
+import type { AgentLink, FleetHeld } from "#protocol/board-link.ts";
+import { type FleetChange, type FleetMessage, type FleetQuestion, fleetMessageSchema } from "#protocol/fleet-part.ts";
 import type { FleetHolder } from "./fleet-holder.ts";
 
 /** Interval between repeated requests: messages may be lost, and the voter may be waiting for its own state. */

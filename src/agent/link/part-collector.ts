@@ -1,5 +1,5 @@
 /** Joins the parts of a slice message (`protocol/slice-parts.ts`). */
-import { decodePart, type PartQuestion } from "../../protocol/slice-parts.ts";
+import { decodePart, type PartQuestion } from "#protocol/slice-parts.ts";
 
 export type Collected =
   /** The complete message. */

@@ -1,7 +1,7 @@
 /** Decides which items may wait for the board's next report. Each report costs the voter messages, and each status a write. */
 
-import { podStatusSchema } from "../../api/kinds/pod-status.ts";
-import type { ReportItem } from "../../protocol/board-link.ts";
+import { podStatusSchema } from "#api/kinds/pod-status.ts";
+import type { ReportItem } from "#protocol/board-link.ts";
 
 /** How long an item waits for another report. Most pods whose images are there start within this time. */
 export const passingMsMax = 2_000;

@@ -2,8 +2,8 @@
  * Items that the board must report and that are not acknowledged yet. Only the newest item about each object is kept.
  */
 
-import { lifetimes } from "../../lib/lifetimes.ts";
-import type { ReportItem } from "../../protocol/board-link.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import type { ReportItem } from "#protocol/board-link.ts";
 
 /** While the board is disconnected, the oldest events are dropped, but never a status. */
 const eventsMax = lifetimes.events.waitingMax;

@@ -1,6 +1,6 @@
 /** The board's slice in memory and on disk, and the effect of the voter's messages on it. */
-import { type SliceMessage, type SliceObject, sliceKey } from "../../protocol/board-link.ts";
-import { arcOf, ringPositionOf, shortArcsOf } from "../../protocol/fleet-digest.ts";
+import { type SliceMessage, type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import { arcOf, ringPositionOf, shortArcsOf } from "#protocol/fleet-digest.ts";
 import type { SliceStore } from "../ports/slice-store.ts";
 import type { SliceObjects } from "../slice/slice-view.ts";
 import { SliceInventory } from "./slice-inventory.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { type SliceObject, sliceInventory, sliceKey } from "../../protocol/board-link.ts";
+import { type SliceObject, sliceInventory, sliceKey } from "#protocol/board-link.ts";
 import { SliceInventory } from "./slice-inventory.ts";
 
 it("has the digest of the slice after any changes", async () => {

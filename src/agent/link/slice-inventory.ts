@@ -3,7 +3,7 @@
  * the slice contains a thousand Nodes.
  */
 import { createHash } from "node:crypto";
-import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
 
 export class SliceInventory {
   /** One line per object, with its key and resource version. Sorted, as in `sliceInventory`. */

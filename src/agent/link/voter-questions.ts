@@ -1,9 +1,9 @@
 /** Sends requests of one kind to the home voter over the board's link. Each is answered or times out. */
 import type { z } from "zod";
-import type { Clock } from "../../lib/clock.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
-import type { Random } from "../../lib/random.ts";
-import type { AgentLink, DownKind, UpKind } from "../../protocol/board-link.ts";
+import type { Clock } from "#lib/clock.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { Random } from "#lib/random.ts";
+import type { AgentLink, DownKind, UpKind } from "#protocol/board-link.ts";
 
 export interface VoterQuestionsOptions<Answer> {
   readonly link: AgentLink;

@@ -6,10 +6,10 @@
  */
 import { link, readdir, stat } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
-import type { PodOwner } from "../../api/rules/pod-owner.ts";
-import { type KernelDate, kernelDate, kernelMs } from "../../lib/dates.ts";
-import { ignoreCodes, ignoreMissing } from "../../lib/errors.ts";
-import type { BoardRun } from "../../protocol/log-runs.ts";
+import type { PodOwner } from "#api/rules/pod-owner.ts";
+import { type KernelDate, kernelDate, kernelMs } from "#lib/dates.ts";
+import { ignoreCodes, ignoreMissing } from "#lib/errors.ts";
+import type { BoardRun } from "#protocol/log-runs.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
 import type { LoggedContainer } from "./logged-container.ts";
 

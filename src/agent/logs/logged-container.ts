@@ -1,9 +1,9 @@
 /** The facts about a container from which its log files and links are named. */
-import { parseTime } from "../../api/meta/time.ts";
-import type { PodOwner } from "../../api/rules/pod-owner.ts";
-import { contentVersion } from "../../lib/content-version.ts";
-import { kernelMs } from "../../lib/dates.ts";
-import { type BoardRun, unknownOwner } from "../../protocol/log-runs.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { PodOwner } from "#api/rules/pod-owner.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { kernelMs } from "#lib/dates.ts";
+import { type BoardRun, unknownOwner } from "#protocol/log-runs.ts";
 import { label } from "../pod/observed-pod.ts";
 import { engineIdOf, type RuntimeContainer } from "../ports/runtime.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { kernelDate, kernelMs } from "../../lib/dates.ts";
+import { kernelDate, kernelMs } from "#lib/dates.ts";
 import { filesOverBudget } from "./plan.ts";
 
 const file = (name: string, bytes: number, keptMs: number, resource = "deployments") => ({

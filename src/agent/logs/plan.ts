@@ -1,7 +1,7 @@
 /** Chooses the kept logs that exceed the budget. */
-import type { UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import { type KernelDate, msBetween } from "../../lib/dates.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
+import type { UpkeepSettings } from "#api/rules/node-pressure/upkeep-settings.ts";
+import { type KernelDate, msBetween } from "#lib/dates.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 
 const { workloadLogsMax } = lifetimes.keptLogs;
 

@@ -1,6 +1,6 @@
 /** A power cut may leave a partial entry or zeros at a log's end. Engines then fail, and lose earlier lines. */
 import { type FileHandle, open, truncate } from "node:fs/promises";
-import { ignoreMissing } from "../../lib/errors.ts";
+import { ignoreMissing } from "#lib/errors.ts";
 
 const blockBytes = 16 * 1024;
 const lineFeed = 10;

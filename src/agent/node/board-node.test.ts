@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { testFacts } from "../../../test/support/agent/test-board.ts";
-import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { defaultUpkeep } from "#api/rules/node-pressure/upkeep-settings.ts";
+import { testFacts } from "#test/support/agent/test-board.ts";
 import { buildNode } from "./board-node.ts";
 
 const state = {

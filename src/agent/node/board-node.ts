@@ -1,10 +1,10 @@
 /** Creates the board's Node object from the board's own facts. Pure. */
-import { ownFeatures } from "../../api/declared-features.ts";
-import type { NodeCondition, NodeStatus } from "../../api/kinds/node-status.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { healthConditions } from "../../api/rules/board-health.ts";
-import { resolveThreshold, type UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import type { HealthRow } from "../../lib/parts/fault.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import type { NodeCondition, NodeStatus } from "#api/kinds/node-status.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { healthConditions } from "#api/rules/board-health.ts";
+import { resolveThreshold, type UpkeepSettings } from "#api/rules/node-pressure/upkeep-settings.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
 import { addressCount } from "../pod/address-book.ts";
 import type { BoardFacts } from "../ports/machine.ts";
 

@@ -1,10 +1,10 @@
 /** Keeps this board's identity token on its Node, and acts on the result of `judgeIdentityTokens`. */
 
-import { endpointAnnotation } from "../../api/mesh-annotations.ts";
-import { identityTokenAnnotation } from "../../api/rules/board-health.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import { PartLoop } from "../../lib/parts/part-loop.ts";
-import { resetKeepingData } from "../../lib/reset-advice.ts";
+import { endpointAnnotation } from "#api/mesh-annotations.ts";
+import { identityTokenAnnotation } from "#api/rules/board-health.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { PartLoop } from "#lib/parts/part-loop.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
 import type { BoardContext } from "../board-context.ts";
 import { describeOtherAddress, formatTokens, judgeIdentityTokens, noTokens } from "./identity-token.ts";
 

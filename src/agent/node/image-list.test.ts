@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { kernelDate } from "../../lib/dates.ts";
-import { silentLogger } from "../../lib/logger.ts";
+import { kernelDate } from "#lib/dates.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import type { StoredImage } from "../ports/runtime.ts";
 import { ImageList, type NodeImages, nodeImages } from "./image-list.ts";
 

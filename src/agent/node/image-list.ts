@@ -1,9 +1,9 @@
 /** Reads which images the board holds, for its Node: the scheduler prefers boards that need not pull. */
-import type { NodeStatus } from "../../api/kinds/node-status.ts";
-import { fullImageName, isCardTag, isUnfinished, readBuildTag, withDigest } from "../../api/rules/images/image-name.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import type { NodeStatus } from "#api/kinds/node-status.ts";
+import { fullImageName, isCardTag, isUnfinished, readBuildTag, withDigest } from "#api/rules/images/image-name.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
 import type { Runtime, StoredImage } from "../ports/runtime.ts";
 
 export type NodeImages = NonNullable<NodeStatus["images"]>;

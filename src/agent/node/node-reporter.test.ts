@@ -1,10 +1,10 @@
 /** A board's features and annotations reach its Node, although voters of earlier releases drop them. */
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
-import { agentBench } from "../../../test/support/agent/agent-bench.ts";
-import { nodeObject, type TestBoard } from "../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { ownFeatures } from "../../api/declared-features.ts";
-import { identityTokenAnnotation } from "../../api/rules/board-health.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import { identityTokenAnnotation } from "#api/rules/board-health.ts";
+import { agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, type TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { startIdentityPart } from "./identity-part.ts";
 
 const stored = { "bramble.io/wireguard-public-key": "key", "bramble.io/time-zone": "UTC" };

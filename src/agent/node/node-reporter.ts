@@ -1,16 +1,16 @@
 /** Reports the board's Node whenever it has changed. */
 
-import { isBoardResource } from "../../api/board-resources.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { NodeCondition } from "../../api/kinds/node-status.ts";
-import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
-import { healthAnnotation, healthText } from "../../api/rules/board-health.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import type { FaultCondition } from "../../lib/parts/fault.ts";
-import type { HealthTable } from "../../lib/parts/health-table.ts";
-import { sameJson } from "../../lib/same-json.ts";
-import type { ReportItem } from "../../protocol/board-link.ts";
+import { isBoardResource } from "#api/board-resources.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { NodeCondition } from "#api/kinds/node-status.ts";
+import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
+import { healthAnnotation, healthText } from "#api/rules/board-health.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import type { FaultCondition } from "#lib/parts/fault.ts";
+import type { HealthTable } from "#lib/parts/health-table.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { ReportItem } from "#protocol/board-link.ts";
 import type { BoardSlice } from "../desired-state.ts";
 import { type BoardNode, type BoardState, buildNode } from "./board-node.ts";
 import type { NodeImages } from "./image-list.ts";

@@ -4,7 +4,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { eventually } from "../../../test/support/lib/eventually.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { pauseImageArchive } from "./pause-image.ts";
 import { pauseArchitectures, pauseProgram } from "./pause-program.ts";
 

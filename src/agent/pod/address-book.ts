@@ -1,5 +1,5 @@
 /** The addresses of the board's pods, from the labels of their sandboxes and from this process's own assignments. */
-import { addressAt, parseAddress, parsePrefix } from "../../lib/ipv4.ts";
+import { addressAt, parseAddress, parsePrefix } from "#lib/ipv4.ts";
 import type { ObservedPod } from "./observed-pod.ts";
 
 export class AddressBook {

@@ -1,7 +1,7 @@
 /** Distinguishes containers that a board restart ended from containers that exited by themselves. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { boardRestartsCondition, disruptionCondition } from "../../api/kinds/pod-disruption.ts";
-import type { PodCondition, PodPhase } from "../../api/kinds/pod-status.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardRestartsCondition, disruptionCondition } from "#api/kinds/pod-disruption.ts";
+import type { PodCondition, PodPhase } from "#api/kinds/pod-status.ts";
 import { findLatestContainer, type ObservedPod, type PodContainer } from "./observed-pod.ts";
 
 /** The exit codes of containers after a power loss, SIGKILL or SIGTERM. */

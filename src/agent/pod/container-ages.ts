@@ -2,8 +2,8 @@
  * Measures how long ago a pod's containers started and ended. The engine dates these events by the kernel's clock, which
  * may be wrong, and may be set at any moment. So each date is converted to monotonic time once, when it is first seen.
  */
-import { type Clock, kernelNow } from "../../lib/clock.ts";
-import { type KernelDate, kernelMs, msBetween } from "../../lib/dates.ts";
+import { type Clock, kernelNow } from "#lib/clock.ts";
+import { type KernelDate, kernelMs, msBetween } from "#lib/dates.ts";
 import type { ObservedPod, PodContainer } from "./observed-pod.ts";
 
 export class ContainerAges {

@@ -1,9 +1,9 @@
 /** Computes a container's resource limits and its OOM score adjustment. Pure. */
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { qosClassOf, sidecarsOf } from "../../api/kinds/pod-state.ts";
-import { quantityMilliValue, quantityValue } from "../../api/meta/quantity.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { qosClassOf, sidecarsOf } from "#api/kinds/pod-state.ts";
+import { quantityMilliValue, quantityValue } from "#api/meta/quantity.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { RuntimeContainerSpec } from "../ports/runtime.ts";
 
 type ResourceList = Readonly<Record<string, string>>;

@@ -1,9 +1,9 @@
 /** Tracks changes of requests and limits that are not yet applied to running containers. */
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { withObservedGeneration } from "../../api/kinds/pod-conditions.ts";
-import { type PodCondition, type PodStatus, resizeConditions } from "../../api/kinds/pod-status.ts";
-import { withCondition } from "../../api/meta/condition.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { withObservedGeneration } from "#api/kinds/pod-conditions.ts";
+import { type PodCondition, type PodStatus, resizeConditions } from "#api/kinds/pod-status.ts";
+import { withCondition } from "#api/meta/condition.ts";
 import { limitsText } from "./container-limits.ts";
 import type { Problem, ResizeFacts } from "./container-status.ts";
 import { findLatestContainer, type ObservedPod, type PodContainer } from "./observed-pod.ts";

@@ -1,10 +1,10 @@
 /** Computes the user and the privileges of a container. Pure. */
 
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { dottedSysctl } from "../../api/kinds/pod-sysctls.ts";
-import { appArmorAnnotation } from "../../api/kinds/security-context.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { dottedSysctl } from "#api/kinds/pod-sysctls.ts";
+import { appArmorAnnotation } from "#api/kinds/security-context.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { RuntimeContainerSpec } from "../ports/runtime.ts";
 import { configError } from "./step-error.ts";
 

@@ -1,9 +1,9 @@
 /** Converts a pod's containers into container specs for the engine. Pure. */
 
-import type { Container } from "../../api/kinds/container.ts";
-import { runtimeHandlerAnnotation } from "../../api/kinds/node/runtime-class.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { Container } from "#api/kinds/container.ts";
+import { runtimeHandlerAnnotation } from "#api/kinds/node/runtime-class.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import type { RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../ports/runtime.ts";
 import { containerLimits, cpuSharesMin, limitsText, podLimits, sandboxOomScoreAdjust } from "./container-limits.ts";

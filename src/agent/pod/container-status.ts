@@ -1,12 +1,12 @@
 /** Computes the status of one container. */
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { boardRestarted, stoppedByOrder } from "../../api/kinds/pod-disruption.ts";
-import { isSidecar } from "../../api/kinds/pod-state.ts";
-import type { ContainerState, ContainerStatus } from "../../api/kinds/pod-status.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { withDigest } from "../../api/rules/images/image-name.ts";
-import { kernelMs } from "../../lib/dates.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardRestarted, stoppedByOrder } from "#api/kinds/pod-disruption.ts";
+import { isSidecar } from "#api/kinds/pod-state.ts";
+import type { ContainerState, ContainerStatus } from "#api/kinds/pod-status.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { withDigest } from "#api/rules/images/image-name.ts";
+import { kernelMs } from "#lib/dates.ts";
 import { engineIdOf } from "../ports/runtime.ts";
 import { endedWithBoard } from "./board-restart.ts";
 import { type ContainerRole, label, type ObservedPod, type PodContainer } from "./observed-pod.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { podObject } from "../../../test/support/agent/test-board.ts";
-import { containerSchema } from "../../api/kinds/container.ts";
-import { podSchema } from "../../api/kinds/pod.ts";
-import { kernelDate } from "../../lib/dates.ts";
+import { containerSchema } from "#api/kinds/container.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { kernelDate } from "#lib/dates.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
 import { findFreeAddress } from "./address-book.ts";
 import { appArmorOf } from "./container-security.ts";
 import { containerSpec, sandboxSpec } from "./container-spec.ts";

@@ -1,5 +1,5 @@
 /** Has the engine start a new container, or an ended one again. */
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import { type Runtime, type RuntimeContainerSpec, RuntimeUnavailableError } from "../ports/runtime.ts";
 import { StepError } from "./step-error.ts";
 

@@ -1,8 +1,8 @@
 /** Reads fields of a pod for its containers: variables with `fieldRef`, and files of downwardAPI volumes. */
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { parseQuantity } from "../../api/meta/quantity.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { parseQuantity } from "#api/meta/quantity.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 export interface PodPlace {
   readonly hostAddress: string | undefined;

@@ -2,10 +2,10 @@
  * Computes a container's environment: the variables of Services, whole ConfigMaps and Secrets, and then single
  * variables. Each can refer to earlier ones.
  */
-import type { Container, EnvFromSource, EnvVar } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { BoardService } from "../../api/services/board-service.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { Container, EnvFromSource, EnvVar } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import { type PodPlace, resolveFieldRef, resourceValue } from "./downward-api.ts";
 import { expandVariables } from "./expand.ts";

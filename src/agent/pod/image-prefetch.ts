@@ -1,9 +1,9 @@
 /** Prefetches the images of a pod that has not started, and retries after failures. */
 
-import type { Pod } from "../../api/kinds/pod.ts";
-import { type ImageUse, imageUsesOf } from "../../api/rules/images/pod-images.ts";
-import { type BackoffLimits, backoffMs } from "../../lib/backoff.ts";
-import { messageOf } from "../../lib/errors.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { type ImageUse, imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { type BackoffLimits, backoffMs } from "#lib/backoff.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { LocalImage } from "./image.ts";
 import { assignedBuild, ensurePodImage } from "./pod-image.ts";

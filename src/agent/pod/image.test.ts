@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { containerSchema } from "../../api/kinds/container.ts";
-import { buildTag } from "../../api/rules/images/image-name.ts";
-import { SimulatedRuntime } from "../../capabilities/demo/board/simulated-runtime.ts";
+import { containerSchema } from "#api/kinds/container.ts";
+import { buildTag } from "#api/rules/images/image-name.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { FetchError, type FetchFailure } from "../ports/images.ts";
 import { InvalidImageNameError } from "../ports/runtime.ts";
 import { ensureImage } from "./image.ts";

@@ -1,6 +1,6 @@
 /** Gets a container's image according to its pull policy. */
-import type { Container } from "../../api/kinds/container.ts";
-import type { ImageBuild } from "../../api/rules/images/image-build.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { ImageBuild } from "#api/rules/images/image-build.ts";
 import {
   buildTag,
   cardTag,
@@ -8,9 +8,9 @@ import {
   isImageName,
   splitImageName,
   withDigest,
-} from "../../api/rules/images/image-name.ts";
-import { byteText } from "../../lib/byte-text.ts";
-import { messageOf } from "../../lib/errors.ts";
+} from "#api/rules/images/image-name.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { messageOf } from "#lib/errors.ts";
 import { type Credentials, FetchError, type FetchedImage, ImageRefusedError } from "../ports/images.ts";
 import { type EngineImage, InvalidImageNameError, type Runtime } from "../ports/runtime.ts";
 import { chooseFailure, describePullFailure, isOutOfSpace, type Puller } from "./pull-failure.ts";

@@ -1,9 +1,9 @@
 /** Starts a lasting container again. If that is impossible, it starts a new one, and reports the loss of the files. */
 import { rm, stat, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { contentVersion } from "../../lib/content-version.ts";
-import { toOneLine } from "../../lib/one-line.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { engineIdOf, type RuntimeContainerSpec, type RuntimeDevice } from "../ports/runtime.ts";
 import { makeDirectories } from "../volumes/make-path.ts";

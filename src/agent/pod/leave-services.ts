@@ -1,7 +1,7 @@
 /**
  * Waits until clients no longer use a pod before its containers are stopped. Otherwise their last requests would fail.
  */
-import { type Clock, delay } from "../../lib/clock.ts";
+import { type Clock, delay } from "#lib/clock.ts";
 import type { AgentContext } from "../agent-context.ts";
 
 /**

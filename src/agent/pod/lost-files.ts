@@ -1,6 +1,6 @@
 /** Reports the lasting containers that had to be replaced. */
-import { containersKeptCondition } from "../../api/kinds/pod-disruption.ts";
-import type { PodCondition } from "../../api/kinds/pod-status.ts";
+import { containersKeptCondition } from "#api/kinds/pod-disruption.ts";
+import type { PodCondition } from "#api/kinds/pod-status.ts";
 import { label, type ObservedPod } from "./observed-pod.ts";
 
 export function describeLostFiles(name: string, why: string): string {

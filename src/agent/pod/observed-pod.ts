@@ -1,7 +1,7 @@
 /** The state of a pod in the engine, read from the labels that the agent has put on its containers. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { podOwner } from "../../api/rules/pod-owner.ts";
-import { msBetween } from "../../lib/dates.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { msBetween } from "#lib/dates.ts";
 import type { RuntimeContainer } from "../ports/runtime.ts";
 
 /** These labels record what the agent has started. A restarted agent reads the state from them. */

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { podObject } from "../../../test/support/agent/test-board.ts";
-import { type Pod, podSchema } from "../../api/kinds/pod.ts";
-import { kernelDate } from "../../lib/dates.ts";
+import { type Pod, podSchema } from "#api/kinds/pod.ts";
+import { kernelDate } from "#lib/dates.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
 import type { ContainerRole, ObservedPod, PodContainer } from "./observed-pod.ts";
 import { type PodMemory, type PodPlan, planPod } from "./plan.ts";
 

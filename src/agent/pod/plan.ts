@@ -3,10 +3,10 @@
  * gives the same step, whatever happened before, and a repeated step does no harm.
  */
 
-import type { Container, EphemeralContainer } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isSidecar } from "../../api/kinds/pod-state.ts";
-import { isStoppedForValues } from "../../api/rules/changed-values.ts";
+import type { Container, EphemeralContainer } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isSidecar } from "#api/kinds/pod-state.ts";
+import { isStoppedForValues } from "#api/rules/changed-values.ts";
 import { engineIdOf } from "../ports/runtime.ts";
 import { boardRestartsAfter } from "./board-restart.ts";
 import type { Problem } from "./container-status.ts";

@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from "vitest";
-import { plainContainer } from "../../../test/support/agent/plain-container.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { SimulatedRuntime } from "../../capabilities/demo/board/simulated-runtime.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { plainContainer } from "#test/support/agent/plain-container.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import type { ContainerChange, Runtime } from "../ports/runtime.ts";
 import { label } from "./observed-pod.ts";
 import { PodContainers } from "./pod-containers.ts";

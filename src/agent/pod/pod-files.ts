@@ -1,8 +1,8 @@
 /** Renders the files that every container of a pod has in /etc. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "../../api/services/cluster-dns.ts";
-import { ownValue } from "../../lib/own-value.ts";
-import { parseResolvConf, type ResolvConf } from "../../lib/resolv-conf.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "#api/services/cluster-dns.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { parseResolvConf, type ResolvConf } from "#lib/resolv-conf.ts";
 import { StepError } from "./step-error.ts";
 
 const resolvConfNameserversMax = 3;

@@ -1,10 +1,10 @@
 /** The hooks of an `AgentExtension` on one pod: on its images, its containers and its status. */
 
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { PodCondition, PodStatus } from "../../api/kinds/pod-status.ts";
-import type { ImageBuild } from "../../api/rules/images/image-build.ts";
-import type { ImageUse } from "../../api/rules/images/pod-images.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodCondition, PodStatus } from "#api/kinds/pod-status.ts";
+import type { ImageBuild } from "#api/rules/images/image-build.ts";
+import type { ImageUse } from "#api/rules/images/pod-images.ts";
 import type { Credentials } from "../ports/images.ts";
 import type { NetworkPod } from "../ports/network.ts";
 import type { EngineImage, ExecSettings, RuntimeMount } from "../ports/runtime.ts";

@@ -1,9 +1,9 @@
 /** Gets the images that a pod names, with the credentials of its pull Secrets. */
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Secret } from "../../api/kinds/secret.ts";
-import type { ImageBuild } from "../../api/rules/images/image-build.ts";
-import { type ImageUse, imageUsesOf } from "../../api/rules/images/pod-images.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import type { ImageBuild } from "#api/rules/images/image-build.ts";
+import { type ImageUse, imageUsesOf } from "#api/rules/images/pod-images.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { ImageSource } from "../volumes/image-volume.ts";
 import { imageHolderSpec } from "./container-spec.ts";

@@ -1,6 +1,6 @@
 /** Stops a pod's containers so that they can start again later: before the board or its engine stops, or in a hurry. */
 
-import type { Pod } from "../../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { label, type ObservedPod, observePod } from "./observed-pod.ts";
 import { stopContainers } from "./stop-containers.ts";

@@ -1,6 +1,6 @@
 /** Reattaches pods to the board's bridge after their links or the bridge were set down or deleted. */
-import { pulseMs } from "../../lib/clock.ts";
-import type { Part } from "../../lib/parts/part-loop.ts";
+import { pulseMs } from "#lib/clock.ts";
+import type { Part } from "#lib/parts/part-loop.ts";
 import type { PodNetwork } from "../ports/network.ts";
 import type { PodWorker } from "./pod-worker.ts";
 

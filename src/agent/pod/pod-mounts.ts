@@ -1,9 +1,9 @@
 /** The paths of a pod's files on the board, and in its containers. */
 
 import { join } from "node:path";
-import type { Container, VolumeMount } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { claimOfVolume } from "../../api/pod-claims.ts";
+import type { Container, VolumeMount } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { claimOfVolume } from "#api/pod-claims.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { RuntimeDevice, RuntimeMount } from "../ports/runtime.ts";
 import { type ClaimVolume, claimVolumeOf } from "../volumes/claim-driver.ts";

@@ -1,6 +1,6 @@
 /** Finds out how a pod's containers are doing: from the engine, the board's records, the probes and the capabilities. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isTerminating } from "../../api/kinds/pod-state.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { PodProbes } from "../probes/pod-probes.ts";
 import { runProbeAction } from "../probes/probe-action.ts";

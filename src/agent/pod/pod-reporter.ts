@@ -1,11 +1,11 @@
 /** Reports a pod's status when it has changed. */
 
-import type { Pod } from "../../api/kinds/pod.ts";
-import { boardRestarted, containersKeptCondition, endedByBoard } from "../../api/kinds/pod-disruption.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { type PodCondition, type PodStatus, resizeConditions } from "../../api/kinds/pod-status.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardRestarted, containersKeptCondition, endedByBoard } from "#api/kinds/pod-disruption.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { type PodCondition, type PodStatus, resizeConditions } from "#api/kinds/pod-status.ts";
+import { epochMs } from "#lib/dates.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { ContainerFacts } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";

@@ -3,10 +3,10 @@
 import { constants } from "node:fs";
 import { open, readFile, rm } from "node:fs/promises";
 import { join, relative } from "node:path";
-import type { Container } from "../../api/kinds/container.ts";
-import { hostPortsOf } from "../../api/kinds/host-ports.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { messageOf } from "../../lib/errors.ts";
+import type { Container } from "#api/kinds/container.ts";
+import { hostPortsOf } from "#api/kinds/host-ports.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";

@@ -1,9 +1,9 @@
 /** Brings one pod to the state that the slice asks for: it plans the next step, runs it, and takes the agent's orders. */
 
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { messageOf } from "../../lib/errors.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { Refusal } from "../admission/plan.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { type ContainerChange, RuntimeUnavailableError } from "../ports/runtime.ts";

@@ -1,5 +1,5 @@
 import { readdir } from "node:fs/promises";
-import { ignoreMissing } from "../../lib/errors.ts";
+import { ignoreMissing } from "#lib/errors.ts";
 
 /** The uids of all pods with a directory in `podsDirectory`. That directory may not exist yet. */
 export async function podsWithFiles(podsDirectory: string): Promise<readonly string[]> {

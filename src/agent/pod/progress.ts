@@ -1,7 +1,7 @@
 /** Computes a pod's progress: which init container is next, and whether all containers have ended. */
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isSidecar } from "../../api/kinds/pod-state.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isSidecar } from "#api/kinds/pod-state.ts";
 import { findLatestContainer, type ObservedPod, type PodContainer } from "./observed-pod.ts";
 import { shouldRestart } from "./restart.ts";
 

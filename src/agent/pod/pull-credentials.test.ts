@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { Secret } from "../../api/kinds/secret.ts";
+import type { Secret } from "#api/kinds/secret.ts";
 import { pullCredentials } from "./pull-credentials.ts";
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");

@@ -1,6 +1,6 @@
 /** Finds the credentials for an image's registry in a pod's pull Secrets. Pure. */
 import { z } from "zod";
-import type { Secret } from "../../api/kinds/secret.ts";
+import type { Secret } from "#api/kinds/secret.ts";
 import type { RegistryCredential } from "../ports/images.ts";
 
 const entries = z.record(

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { makePod } from "../../../test/support/client/objects.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { chooseFailure, describePullFailure } from "./pull-failure.ts";
 
 it.each([

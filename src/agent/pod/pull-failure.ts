@@ -1,8 +1,8 @@
 /** Explains why an image could not be pulled: the registry's own words, and what a person can do. Pure. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { splitImageName } from "../../api/rules/images/image-name.ts";
-import { formatLoginCommand, loginSecretPrefix } from "../../api/rules/images/stored-login.ts";
-import { messageOf } from "../../lib/errors.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { splitImageName } from "#api/rules/images/image-name.ts";
+import { formatLoginCommand, loginSecretPrefix } from "#api/rules/images/stored-login.ts";
+import { messageOf } from "#lib/errors.ts";
 import { FetchError } from "../ports/images.ts";
 
 export interface Puller {

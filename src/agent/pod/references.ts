@@ -1,7 +1,7 @@
 /** Detects whether a change of the slice concerns a pod. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { referencesOf } from "../../api/pod-references.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { referencesOf } from "#api/pod-references.ts";
 import type { AgentContext } from "../agent-context.ts";
 
 /** A text that changes if and only if the pod or an object that it refers to changes in the slice. */

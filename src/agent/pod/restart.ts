@@ -1,10 +1,10 @@
 /** Decides when an ended container is started again, with the restart policies and the back-off of Kubernetes. */
 
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isSidecar } from "../../api/kinds/pod-state.ts";
-import { doublingMs } from "../../lib/backoff.ts";
-import { kernelDate, kernelMs, msBetween } from "../../lib/dates.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isSidecar } from "#api/kinds/pod-state.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import { kernelDate, kernelMs, msBetween } from "#lib/dates.ts";
 import type { ContainerRole, PodContainer } from "./observed-pod.ts";
 
 const delays = { delayMsMin: 10_000, delayMsMax: 300_000 };

@@ -1,9 +1,9 @@
 /** Runs a container's `postStart` and `preStop` hooks. */
 
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { delay } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { fetchHttpStatus, runProbeAction } from "../probes/probe-action.ts";
 import type { ProbeOutcome } from "../probes/probe-loop.ts";

@@ -1,9 +1,9 @@
 /** Runs a command that stands in a Secret, also in an image without the shell that would read it. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { containersOf } from "../../api/kinds/pod-state.ts";
-import { textOfBase64 } from "../../api/meta/base64.ts";
-import { findWordsVariable } from "../../api/rules/secret-scripts.ts";
-import { splitShellWords } from "../../lib/split-shell-words.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf } from "#api/kinds/pod-state.ts";
+import { textOfBase64 } from "#api/meta/base64.ts";
+import { findWordsVariable } from "#api/rules/secret-scripts.ts";
+import { splitShellWords } from "#lib/split-shell-words.ts";
 import type { AgentContext } from "../agent-context.ts";
 
 const shellTimeoutMs = 5_000;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { makePod, makeService } from "../../../test/support/client/objects.ts";
+import { makePod, makeService } from "#test/support/client/objects.ts";
 import { ServiceView } from "../services/service-view.ts";
 import { serviceVariables } from "./service-environment.ts";
 

@@ -1,8 +1,8 @@
 /** The environment variables for Services, as Kubernetes defines them. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { BoardService, BoardServicePort } from "../../api/services/board-service.ts";
-import { kubernetesServicePort } from "../../api/services/kubernetes-service.ts";
-import { defaultServiceRange } from "../../api/services/service-range.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { BoardService, BoardServicePort } from "#api/services/board-service.ts";
+import { kubernetesServicePort } from "#api/services/kubernetes-service.ts";
+import { defaultServiceRange } from "#api/services/service-range.ts";
 
 type Variable = readonly [name: string, value: string];
 

@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished } from "vitest";
-import { agentBench } from "../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../test/support/agent/test-board.ts";
-import { passTime } from "../../../test/support/lib/pass-time.ts";
-import { podResource } from "../../api/kinds/pod.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
 import { label } from "./observed-pod.ts";
 import { mayShareData } from "./shared-data.ts";
 

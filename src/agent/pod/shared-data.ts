@@ -1,6 +1,6 @@
 /** Tells whether two pods of one namespace and board can write the same lasting data. Pure. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { listWrittenData } from "../../api/rules/one-writer.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { listWrittenData } from "#api/rules/one-writer.ts";
 
 /** An unknown `other` may use any data. */
 export function mayShareData(pod: Pod, other: Pod | undefined): boolean {

@@ -5,12 +5,12 @@
 import { open, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { containersOf } from "../../api/kinds/pod-state.ts";
-import { kernelDate } from "../../lib/dates.ts";
-import { ignoreMissingPath, messageOf } from "../../lib/errors.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf } from "#api/kinds/pod-state.ts";
+import { kernelDate } from "#lib/dates.ts";
+import { ignoreMissingPath, messageOf } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { RuntimeContainer } from "../ports/runtime.ts";
 import { findLatestContainer, type ObservedPod, type PodContainer } from "./observed-pod.ts";

@@ -1,6 +1,6 @@
 /** Gathers the facts of a pod's status, and reports it whenever it may have changed. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { containersOf } from "../../api/kinds/pod-state.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf } from "#api/kinds/pod-state.ts";
 import type { Refusal } from "../admission/plan.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { Resize } from "./container-resizes.ts";

@@ -3,15 +3,15 @@
  * reported.
  */
 
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { withObservedGeneration } from "../../api/kinds/pod-conditions.ts";
-import { disruptionCondition, endedByBoard } from "../../api/kinds/pod-disruption.ts";
-import { sidecarsOf } from "../../api/kinds/pod-state.ts";
-import type { PodCondition, PodPhase, PodStatus } from "../../api/kinds/pod-status.ts";
-import { findCondition, withCondition } from "../../api/meta/condition.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { isStoppedForValues } from "../../api/rules/changed-values.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { withObservedGeneration } from "#api/kinds/pod-conditions.ts";
+import { disruptionCondition, endedByBoard } from "#api/kinds/pod-disruption.ts";
+import { sidecarsOf } from "#api/kinds/pod-state.ts";
+import type { PodCondition, PodPhase, PodStatus } from "#api/kinds/pod-status.ts";
+import { findCondition, withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { isStoppedForValues } from "#api/rules/changed-values.ts";
 import { boardRestartConditions } from "./board-restart.ts";
 import { withResizeConditions, withResources } from "./container-resizes.ts";
 import { type ContainerFacts, containerStatus } from "./container-status.ts";

@@ -1,5 +1,5 @@
 /** The reasons for failed steps, in statuses and in events. */
-import { withDiskRemedy } from "../../lib/disk-faults.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
 import type { Problem } from "./container-status.ts";
 import type { PodStep } from "./plan.ts";
 import { StepError } from "./step-error.ts";

@@ -1,5 +1,5 @@
 /** Runs a pod's steps one at a time whenever it is woken, and again after a failure. */
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { RuntimeUnavailableError } from "../ports/runtime.ts";
 

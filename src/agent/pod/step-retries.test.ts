@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { seededRandom } from "../../lib/random.ts";
+import { seededRandom } from "#lib/random.ts";
 import { StepRetries } from "./step-retries.ts";
 
 it("an image is pulled again at once when the pod or one of its Secrets has changed, however often that failed", () => {

@@ -1,6 +1,6 @@
 /** The failed steps of a pod, and when each can be repeated. */
-import { type BackoffLimits, backoffMs, doublingMs } from "../../lib/backoff.ts";
-import type { Random } from "../../lib/random.ts";
+import { type BackoffLimits, backoffMs, doublingMs } from "#lib/backoff.ts";
+import type { Random } from "#lib/random.ts";
 import type { Problem } from "./container-status.ts";
 
 const image: BackoffLimits = { delayMsMin: 10_000, delayMsMax: 300_000 };

@@ -1,7 +1,7 @@
 /** Runs the steps of one pod, and remembers their results and failures for its next plan. */
 
-import type { Pod } from "../../api/kinds/pod.ts";
-import { assert } from "../../lib/assert.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { assert } from "#lib/assert.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { containerLimits } from "./container-limits.ts";
 import { ContainerResizes } from "./container-resizes.ts";

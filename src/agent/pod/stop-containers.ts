@@ -2,9 +2,9 @@
  * Stops containers as Kubernetes does: first the `preStop` hook, then SIGTERM, then SIGKILL, all within one grace
  * period. SIGTERM waits until clients no longer use the pod, so that a program may exit at once.
  */
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { containersOf, sidecarsOf } from "../../api/kinds/pod-state.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf, sidecarsOf } from "#api/kinds/pod-state.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { drainClients, waitAtMost } from "./leave-services.ts";
 import type { PodContainer } from "./observed-pod.ts";

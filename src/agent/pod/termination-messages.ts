@@ -4,10 +4,10 @@
  */
 import { link, open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { containersOf } from "../../api/kinds/pod-state.ts";
-import { ignoreMissing } from "../../lib/errors.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf } from "#api/kinds/pod-state.ts";
+import { ignoreMissing } from "#lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { Runtime, RuntimeMount } from "../ports/runtime.ts";
 import { makeDirectory, makeFile } from "../volumes/make-path.ts";

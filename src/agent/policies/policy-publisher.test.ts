@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { makeNamespace, makePod, makePolicy } from "../../../test/support/client/objects.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { BoardPolicyChange } from "../../api/rules/network-policy/board-policies.ts";
-import { peerGroupId } from "../../api/rules/network-policy/policy-peers.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { BoardPolicyChange } from "#api/rules/network-policy/board-policies.ts";
+import { peerGroupId } from "#api/rules/network-policy/policy-peers.ts";
+import { makeNamespace, makePod, makePolicy } from "#test/support/client/objects.ts";
 import { PolicyPublisher } from "./policy-publisher.ts";
 
 const fromWeb = { podSelector: { matchLabels: { app: "web" } } };

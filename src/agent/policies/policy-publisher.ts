@@ -3,13 +3,13 @@
  * peers on other boards with the fleet part. The board finds out by itself which of its own pods are peers, so that they
  * reach each other at once and without a voter.
  */
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { BoardPolicyChange, IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
-import { podIsolation } from "../../api/rules/network-policy/pod-isolation.ts";
-import { collectAllPeers, describePeer, type PolicyPeer } from "../../api/rules/network-policy/policy-peers.ts";
-import { sameJson } from "../../lib/same-json.ts";
-import type { FleetChange } from "../../protocol/fleet-part.ts";
-import { policyPeerKind, policyPeerSchema } from "../../protocol/policy-peer.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { BoardPolicyChange, IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
+import { podIsolation } from "#api/rules/network-policy/pod-isolation.ts";
+import { collectAllPeers, describePeer, type PolicyPeer } from "#api/rules/network-policy/policy-peers.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { FleetChange } from "#protocol/fleet-part.ts";
+import { policyPeerKind, policyPeerSchema } from "#protocol/policy-peer.ts";
 import type { NeighbourPod } from "../services/neighbour-pod.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 

@@ -1,5 +1,5 @@
 /** The network of pods, as the agent uses it. */
-import type { HostPort } from "../../api/kinds/host-ports.ts";
+import type { HostPort } from "#api/kinds/host-ports.ts";
 import type { RuntimeContainer } from "./runtime.ts";
 
 export interface NetworkPod {

@@ -1,7 +1,7 @@
 /** The container engine, as the agent uses it. */
 
-import type { KernelDate } from "../../lib/dates.ts";
-import type { EngineName } from "../../lib/engines.ts";
+import type { KernelDate } from "#lib/dates.ts";
+import type { EngineName } from "#lib/engines.ts";
 import type { RegistryCredential } from "./images.ts";
 import type { DiskSpace, DiskUse, UsageReading } from "./machine.ts";
 

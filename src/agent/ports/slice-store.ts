@@ -1,5 +1,5 @@
-import type { SliceObject } from "../../protocol/board-link.ts";
-import type { FleetChange } from "../../protocol/fleet-part.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import type { FleetChange } from "#protocol/fleet-part.ts";
 
 /** Stores the fleet's Services and endpoints on the board's disk (`protocol/fleet-part.ts`). */
 export interface FleetStore {

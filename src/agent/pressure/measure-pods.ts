@@ -1,5 +1,5 @@
 /** Measures what each pod uses of a resource that the board is short of. Slow for disks, so only done when needed. */
-import type { Pod } from "../../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import type { ObservedPod } from "../pod/observed-pod.ts";
 import type { DiskUse } from "../ports/machine.ts";
 import type { Runtime } from "../ports/runtime.ts";

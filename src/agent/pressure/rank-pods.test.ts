@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { podObject } from "../../../test/support/agent/test-board.ts";
-import { podSchema } from "../../api/kinds/pod.ts";
-import { defaultUpkeep, parseEvictionThresholds } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { defaultUpkeep, parseEvictionThresholds } from "#api/rules/node-pressure/upkeep-settings.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
 import { evictionMessage, evictionOrder, type PodUse } from "./rank-pods.ts";
 import { checkThresholds } from "./shortages.ts";
 

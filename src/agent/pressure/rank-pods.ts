@@ -1,9 +1,9 @@
 /** Ranks pods for eviction under resource pressure, like a kubelet, and writes the eviction message. Pure. */
-import { staticPodAnnotation } from "../../api/kinds/mirror-pod.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { quantityValue } from "../../api/meta/quantity.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import { staticPodAnnotation } from "#api/kinds/mirror-pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { formatAmount, isDiskResource, type PressureResource, type Shortage } from "./shortages.ts";
 
 /** A pod's usage of the resource that the board is short of. */

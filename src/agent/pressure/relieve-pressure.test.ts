@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { plainContainer } from "../../../test/support/agent/plain-container.ts";
-import { nodeObject, podObject, TestBoard } from "../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { partContext } from "../../../test/support/lib/part-context.ts";
-import { passTime, passTimeUntil } from "../../../test/support/lib/pass-time.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import { SimulatedRuntime } from "../../capabilities/demo/board/simulated-runtime.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { defaultUpkeep } from "#api/rules/node-pressure/upkeep-settings.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { plainContainer } from "#test/support/agent/plain-container.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { passTime, passTimeUntil } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
 import { pressurePart } from "./relieve-pressure.ts";
 

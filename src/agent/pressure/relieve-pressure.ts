@@ -2,11 +2,11 @@
  * Keeps a board from running out of memory, disk space, inodes and processes: evicts one pod after the other until there
  * is enough again, and reports the pressure, so that no new pods come.
  */
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { EvictionThresholds } from "../../api/rules/node-pressure/upkeep-settings.ts";
-import { msUntilNextInterval } from "../../lib/clock.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import type { Part, PartContext } from "../../lib/parts/part-loop.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { EvictionThresholds } from "#api/rules/node-pressure/upkeep-settings.ts";
+import { msUntilNextInterval } from "#lib/clock.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { Part, PartContext } from "#lib/parts/part-loop.ts";
 import type { SpareSpace } from "../disk/spare-space.ts";
 import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import type { Eviction } from "../pod/eviction.ts";

@@ -1,11 +1,11 @@
 /** Compares a board's free resources with its eviction thresholds. Pure. */
-import { formatQuantity } from "../../api/meta/quantity.ts";
+import { formatQuantity } from "#api/meta/quantity.ts";
 import {
   type EvictionSignal,
   type EvictionThresholds,
   evictionSignals,
   resolveThreshold,
-} from "../../api/rules/node-pressure/upkeep-settings.ts";
+} from "#api/rules/node-pressure/upkeep-settings.ts";
 import type { BoardCapacity, DiskSpace } from "../ports/machine.ts";
 
 /** The board's total and free resources. Those that it does not report are undefined. */

@@ -1,9 +1,9 @@
 /** Runs the startup, liveness and readiness probes of a pod's running containers, and keeps their results. */
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Probe } from "../../api/kinds/probe.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Probe } from "#api/kinds/probe.ts";
+import type { Clock } from "#lib/clock.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { ObservedPod, PodContainer } from "../pod/observed-pod.ts";
 import { engineIdOf } from "../ports/runtime.ts";
 import type { ProbeAction } from "./probe-action.ts";

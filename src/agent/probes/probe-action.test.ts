@@ -2,9 +2,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { containerSchema } from "../../api/kinds/container.ts";
-import { SimulatedRuntime } from "../../capabilities/demo/board/simulated-runtime.ts";
+import { containerSchema } from "#api/kinds/container.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { requestPath, runProbeAction } from "./probe-action.ts";
 
 it.each([

@@ -2,9 +2,9 @@
 import { request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 import { connect } from "node:net";
-import type { Container } from "../../api/kinds/container.ts";
-import type { LifecycleHandler, Probe } from "../../api/kinds/probe.ts";
-import { hasErrorCode, messageOf, unreadablePartCode } from "../../lib/errors.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { LifecycleHandler, Probe } from "#api/kinds/probe.ts";
+import { hasErrorCode, messageOf, unreadablePartCode } from "#lib/errors.ts";
 import { type Runtime, RuntimeUnavailableError } from "../ports/runtime.ts";
 import type { ProbeOutcome } from "./probe-loop.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { startProbeLoop } from "./probe-loop.ts";
 
 const probe = {

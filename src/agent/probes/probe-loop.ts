@@ -1,6 +1,6 @@
 /** Repeats one probe of one container, and reports when its result has changed. */
-import type { Probe } from "../../api/kinds/probe.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { Probe } from "#api/kinds/probe.ts";
+import type { Clock } from "#lib/clock.ts";
 
 export interface ProbeOutcome {
   readonly ok: boolean;

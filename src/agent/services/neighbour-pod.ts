@@ -1,4 +1,4 @@
-import type { Pod } from "../../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 
 /** A pod whose place this board has learnt from another board, while the fleet's own state may be outdated. */
 export interface NeighbourPod {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { makePod, makeService, readyConditions } from "../../../test/support/client/objects.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { PodStatus } from "../../api/kinds/pod-status.ts";
-import type { BoardServiceChange } from "../../api/services/board-service.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import type { BoardServiceChange } from "#api/services/board-service.ts";
+import { makePod, makeService, readyConditions } from "#test/support/client/objects.ts";
 import { ServicePublisher } from "./service-publisher.ts";
 
 const pod = makePod("web", { metadata: { uid: "uid-web" } });

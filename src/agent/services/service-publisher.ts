@@ -2,14 +2,14 @@
  * Reports changes of the board's Services to its forwarding rules and its name server. Changes come from the fleet,
  * from the board's own pods, and from the reachability of other boards.
  */
-import { endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { PodStatus } from "../../api/kinds/pod-status.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { Resource } from "../../api/resource.ts";
-import type { BoardService, BoardServiceChange } from "../../api/services/board-service.ts";
-import type { FleetChange } from "../../protocol/fleet-part.ts";
+import { endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import type { BoardService, BoardServiceChange } from "#api/services/board-service.ts";
+import type { FleetChange } from "#protocol/fleet-part.ts";
 import type { BoardEndpoint } from "./board-endpoint.ts";
 import type { NeighbourPod } from "./neighbour-pod.ts";
 import { ServiceView } from "./service-view.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { makePod, readyConditions } from "../../../test/support/client/objects.ts";
-import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { type Service, serviceResource } from "../../api/kinds/service.ts";
+import { type EndpointSlice, endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import { makePod, readyConditions } from "#test/support/client/objects.ts";
 import { ServiceView } from "./service-view.ts";
 
 const makeService = (name: string, spec: Record<string, unknown> = {}): Service =>

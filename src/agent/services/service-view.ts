@@ -4,23 +4,23 @@
  * between its neighbours.
  */
 
-import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import { readAllPorts } from "../../api/services/all-ports.ts";
-import type { BoardService, BoardServiceChange, BoardServiceEndpoint } from "../../api/services/board-service.ts";
-import { hasComposePorts, isComposeName } from "../../api/services/compose-name.ts";
-import { findFixedLanAddress, listFixedAddresses } from "../../api/services/fixed-addresses.ts";
-import { lanAddressOf } from "../../api/services/lan-address.ts";
+import type { EndpointSlice } from "#api/kinds/discovery/endpoint-slice.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { readAllPorts } from "#api/services/all-ports.ts";
+import type { BoardService, BoardServiceChange, BoardServiceEndpoint } from "#api/services/board-service.ts";
+import { hasComposePorts, isComposeName } from "#api/services/compose-name.ts";
+import { findFixedLanAddress, listFixedAddresses } from "#api/services/fixed-addresses.ts";
+import { lanAddressOf } from "#api/services/lan-address.ts";
 import {
   endpointAddress,
   endpointHostname,
   endpointPorts,
   endpointState,
   selectsPod,
-} from "../../api/services/service-endpoint.ts";
-import { portTakenError } from "../../api/services/taken-ports.ts";
-import { sameJson } from "../../lib/same-json.ts";
+} from "#api/services/service-endpoint.ts";
+import { portTakenError } from "#api/services/taken-ports.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { BoardEndpoint } from "./board-endpoint.ts";
 import type { NeighbourPod } from "./neighbour-pod.ts";
 

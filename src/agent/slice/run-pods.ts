@@ -1,5 +1,5 @@
 /** The pods that a board starts by itself, from models in its slice. They are not in the API. */
-import { type Pod, podSchema } from "../../api/kinds/pod.ts";
+import { type Pod, podSchema } from "#api/kinds/pod.ts";
 import type { SliceView } from "./slice-view.ts";
 
 /** No uid from the API begins with it. */

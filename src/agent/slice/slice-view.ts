@@ -1,15 +1,15 @@
 /** The board's slice as typed objects. Invalid objects are omitted, so that one of them does not affect the others. */
 import type { z } from "zod";
-import { type ConfigMap, configMapSchema } from "../../api/kinds/config-map.ts";
-import { isMirrorPod } from "../../api/kinds/mirror-pod.ts";
-import { type Namespace, namespaceResource } from "../../api/kinds/namespace.ts";
-import { type NetworkPolicy, networkPolicyResource } from "../../api/kinds/networking/network-policy.ts";
-import { type Node, nodeSchema } from "../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeSchema } from "../../api/kinds/persistent-volume.ts";
-import { type PersistentVolumeClaim, persistentVolumeClaimSchema } from "../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podSchema } from "../../api/kinds/pod.ts";
-import { type Secret, secretSchema } from "../../api/kinds/secret.ts";
-import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
+import { type ConfigMap, configMapSchema } from "#api/kinds/config-map.ts";
+import { isMirrorPod } from "#api/kinds/mirror-pod.ts";
+import { type Namespace, namespaceResource } from "#api/kinds/namespace.ts";
+import { type NetworkPolicy, networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
+import { type Node, nodeSchema } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeSchema } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimSchema } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podSchema } from "#api/kinds/pod.ts";
+import { type Secret, secretSchema } from "#api/kinds/secret.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
 
 export interface SliceView {
   /** The pods that are bound to this board, by uid. */

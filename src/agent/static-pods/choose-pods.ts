@@ -1,5 +1,5 @@
 /** Merges the pods of all manifests. If two pods have the same name, the one that already runs wins. Pure. */
-import type { Pod } from "../../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 
 export interface ManifestWithPods {
   /** The manifest's path, such as `/etc/bramble/pods/web.yaml`. */

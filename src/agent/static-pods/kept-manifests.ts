@@ -5,7 +5,7 @@
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { hasErrorCode, messageOf } from "../../lib/errors.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
 
 const keptSchema = z.object({

@@ -1,11 +1,11 @@
 /** Makes pods of the documents in a manifest, as a kubelet does for its static pods. */
 import { createHash } from "node:crypto";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { parseObject } from "../../api/parse-object.ts";
-import { referencesOf } from "../../api/pod-references.ts";
-import { type Cause, causesText } from "../../api/validation/cause.ts";
-import { canonicalJson } from "../../lib/canonical-json.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { parseObject } from "#api/parse-object.ts";
+import { referencesOf } from "#api/pod-references.ts";
+import { type Cause, causesText } from "#api/validation/cause.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
 import type { ManifestSource } from "../ports/manifests.ts";
 
 const configAnnotation = "kubernetes.io/config";

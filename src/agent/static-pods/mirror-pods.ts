@@ -2,11 +2,11 @@
  * Shows the board's static pods in the API, as mirror pods. Each status of a static pod is reported together with the pod,
  * from which a voter creates the mirror if there is none.
  */
-import { boardUidOf } from "../../api/kinds/mirror-pod.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isTerminating } from "../../api/kinds/pod-state.ts";
-import type { Clock } from "../../lib/clock.ts";
-import type { ReportItem } from "../../protocol/board-link.ts";
+import { boardUidOf } from "#api/kinds/mirror-pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { ReportItem } from "#protocol/board-link.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 
 type StatusItem = Extract<ReportItem, { readonly type: "podStatus" }>;

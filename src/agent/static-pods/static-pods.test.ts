@@ -3,17 +3,17 @@ import { mkdir, mkdtemp, rm, unlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { startTestAgent } from "../../../test/support/agent/start-test-agent.ts";
-import { TestMounts, TestSliceStore, testFacts } from "../../../test/support/agent/test-board.ts";
-import { BoardCable } from "../../../test/support/boards/board-cable.ts";
-import { SmallFleet } from "../../../test/support/boards/small-fleet.ts";
-import { makePod } from "../../../test/support/client/objects.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { eventResource } from "../../api/kinds/event.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { SimulatedRuntime } from "../../capabilities/demo/board/simulated-runtime.ts";
-import { manifestFolder } from "../../platform/manifests/manifest-folder.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { manifestFolder } from "#platform/manifests/manifest-folder.ts";
+import { startTestAgent } from "#test/support/agent/start-test-agent.ts";
+import { TestMounts, TestSliceStore, testFacts } from "#test/support/agent/test-board.ts";
+import { BoardCable } from "#test/support/boards/board-cable.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makePod } from "#test/support/client/objects.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { readKeptManifests } from "./kept-manifests.ts";
 
 const web =

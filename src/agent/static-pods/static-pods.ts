@@ -2,12 +2,12 @@
  * The static pods of a board: those that it runs from manifests of its own, without the API. A manifest with a mistake
  * does not affect others, and its last good version stays in force.
  */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { type Clock, msUntilNextInterval } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Part } from "../../lib/parts/part-loop.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { type Clock, msUntilNextInterval } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Part } from "#lib/parts/part-loop.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { Manifest, ManifestSource } from "../ports/manifests.ts";
 import { type ChosenPods, choosePods, type ManifestWithPods } from "./choose-pods.ts";
 import { type KeptManifests, readKeptManifests, writeKeptManifests } from "./kept-manifests.ts";

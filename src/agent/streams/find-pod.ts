@@ -1,7 +1,7 @@
 /** Finds the pod of a stream in this board's slice, and its containers in the engine. */
-import { boardUidOf } from "../../api/kinds/mirror-pod.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { containersOf } from "../../api/kinds/pod-state.ts";
+import { boardUidOf } from "#api/kinds/mirror-pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf } from "#api/kinds/pod-state.ts";
 import { label, type ObservedPod, observePod, type PodContainer } from "../pod/observed-pod.ts";
 import { restartPolicyOf, shouldRestart } from "../pod/restart.ts";
 import type { StreamContext } from "./stream-context.ts";

@@ -1,6 +1,6 @@
 /** Lets voters open streams on this board: logs, commands, forwarded ports, measurements, and those of `servers`. */
-import type { Clock } from "../../lib/clock.ts";
-import type { HomeStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { HomeStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
 import type { BoardMeter } from "../ports/machine.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import type { UsageMeter } from "../usage/usage-meter.ts";

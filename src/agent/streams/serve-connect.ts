@@ -1,8 +1,8 @@
 /** Serves `port-forward` and the API's proxies: a TCP connection to a port of a pod. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { StreamRequest } from "../../protocol/board-stream.ts";
-import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { StreamRequest } from "#protocol/board-stream.ts";
+import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
 import type { PodConnection } from "../ports/network.ts";
 import { findPod, observePodInEngine } from "./find-pod.ts";
 import type { StreamContext } from "./stream-context.ts";

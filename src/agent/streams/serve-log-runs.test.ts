@@ -2,11 +2,11 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { openStream } from "../../../test/support/agent/stream-bench.ts";
-import { podObject } from "../../../test/support/agent/test-board.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { SimulatedRuntime } from "../../capabilities/demo/board/simulated-runtime.ts";
-import { kernelDate } from "../../lib/dates.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { kernelDate } from "#lib/dates.ts";
+import { openStream } from "#test/support/agent/stream-bench.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { keptPath } from "../logs/kept-files.ts";
 
 const place = { namespace: "old", pod: "job1", run: "0123456789ab" };

@@ -1,8 +1,8 @@
 /** Serves the logs of all container runs on a board, including those of removed containers. */
-import { messageOf } from "../../lib/errors.ts";
-import type { StreamRequest } from "../../protocol/board-stream.ts";
-import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
-import { type BoardRun, isOfWorkload, isRunOfNamespace, runsMax } from "../../protocol/log-runs.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { StreamRequest } from "#protocol/board-stream.ts";
+import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
+import { type BoardRun, isOfWorkload, isRunOfNamespace, runsMax } from "#protocol/log-runs.ts";
 import { isEngineAway } from "../engine/engine-away.ts";
 import { listKeptFiles } from "../logs/kept-files.ts";
 import { readLogFiles } from "../logs/log-file.ts";

@@ -1,9 +1,9 @@
 /** Serves a container's log: the existing lines and, with `follow`, new ones until the container ends. */
 
-import { kernelNow } from "../../lib/clock.ts";
-import { kernelMs } from "../../lib/dates.ts";
-import type { StreamRequest } from "../../protocol/board-stream.ts";
-import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
+import { kernelNow } from "#lib/clock.ts";
+import { kernelMs } from "#lib/dates.ts";
+import type { StreamRequest } from "#protocol/board-stream.ts";
+import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
 import { findContainerForLog, findPod, observePodInEngine } from "./find-pod.ts";
 import type { StreamContext } from "./stream-context.ts";
 import { StreamRefusal } from "./stream-refusal.ts";

@@ -2,9 +2,9 @@
  * Serves `exec` and `attach`: interactive sessions with a process. A process that `exec` has started is killed when its
  * client disconnects.
  */
-import { messageOf } from "../../lib/errors.ts";
-import type { StreamRequest } from "../../protocol/board-stream.ts";
-import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { StreamRequest } from "#protocol/board-stream.ts";
+import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
 import type { RuntimeSession } from "../ports/runtime.ts";
 import { findPod, findRunningContainer, observePodInEngine } from "./find-pod.ts";
 import type { StreamContext } from "./stream-context.ts";

@@ -1,11 +1,11 @@
 import { afterEach, beforeAll, describe, expect, it } from "vitest";
-import { execRequest, logRequest, openStream, plainSpec, podName } from "../../../test/support/agent/stream-bench.ts";
-import { podObject } from "../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
-import { openRuntime } from "../../platform/docker/open-runtime.ts";
-import { podDialler } from "../../platform/host/network/pod-dialler.ts";
-import { systemClock } from "../../platform/host/system-clock.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { podDialler } from "#platform/host/network/pod-dialler.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { execRequest, logRequest, openStream, plainSpec, podName } from "#test/support/agent/stream-bench.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { ensurePauseImage } from "../pause-image/pause-image.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import { label } from "../pod/observed-pod.ts";

@@ -1,4 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import type { StreamRequest } from "#protocol/board-stream.ts";
 import {
   execRequest as exec,
   logRequest as log,
@@ -6,12 +8,10 @@ import {
   plainSpec,
   podName,
   type StreamBench,
-} from "../../../test/support/agent/stream-bench.ts";
-import { podObject } from "../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { SimulatedRuntime } from "../../capabilities/demo/board/simulated-runtime.ts";
-import type { StreamRequest } from "../../protocol/board-stream.ts";
+} from "#test/support/agent/stream-bench.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { PodDialler } from "../ports/network.ts";
 

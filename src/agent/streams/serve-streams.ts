@@ -1,9 +1,9 @@
 /** Serves the streams that voters open on this board. */
 
-import { withDiskRemedy } from "../../lib/disk-faults.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { StreamFailure, StreamRequest } from "../../protocol/board-stream.ts";
-import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { StreamFailure, StreamRequest } from "#protocol/board-stream.ts";
+import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
 import { RuntimeUnavailableError } from "../ports/runtime.ts";
 import { serveConnect } from "./serve-connect.ts";
 import { serveLog } from "./serve-log.ts";

@@ -2,15 +2,15 @@
  * The board's end of all streams. Accepts those that arrive over the link to its home voter, and ends all of them when
  * that link is lost.
  */
-import type { Clock } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { StreamRequest } from "../../protocol/board-stream.ts";
-import type { HomeStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
-import { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
-import { unavailableFailure } from "../../protocol/board-streams/stream-failures.ts";
-import { decodeFrame, encodeFrame, readHeader, type StreamFrame } from "../../protocol/board-streams/stream-frame.ts";
-import { StreamLink } from "../../protocol/board-streams/stream-link.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { StreamRequest } from "#protocol/board-stream.ts";
+import type { HomeStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
+import { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
+import { unavailableFailure } from "#protocol/board-streams/stream-failures.ts";
+import { decodeFrame, encodeFrame, readHeader, type StreamFrame } from "#protocol/board-streams/stream-frame.ts";
+import { StreamLink } from "#protocol/board-streams/stream-link.ts";
 
 /** The maximum number of open streams. Each may buffer 256 KiB in each direction. */
 const streamsMax = 128;

@@ -1,7 +1,7 @@
 /** The parts of the agent that streams use. */
 
-import type { Clock } from "../../lib/clock.ts";
-import type { Logger } from "../../lib/logger.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
 import type { PausedContainers } from "../pod/paused-containers.ts";
 import type { PodDialler } from "../ports/network.ts";
 import type { Runtime } from "../ports/runtime.ts";

@@ -1,4 +1,4 @@
-import type { StreamFailure } from "../../protocol/board-stream.ts";
+import type { StreamFailure } from "#protocol/board-stream.ts";
 
 /** Refuses or ends a stream with a reason that the client sees. */
 export class StreamRefusal extends Error {

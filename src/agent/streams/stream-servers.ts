@@ -1,6 +1,6 @@
 /** Lets other parts of the board serve additional stream types, besides those of pods. */
-import type { StreamRequest } from "../../protocol/board-stream.ts";
-import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
+import type { StreamRequest } from "#protocol/board-stream.ts";
+import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
 
 export type RequestOf<Type extends StreamRequest["type"]> = Extract<StreamRequest, { readonly type: Type }>;
 

@@ -1,12 +1,12 @@
 /** What a board with a simulated engine reports of its pod's ports, and what that costs. */
 import { expect, it, onTestFinished, vi } from "vitest";
-import { agentBench } from "../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../test/support/agent/test-board.ts";
-import { passTime } from "../../../test/support/lib/pass-time.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
-import { type BoardTelemetry, boardTelemetrySchema } from "../../protocol/telemetry/carriers.ts";
-import type { OpenPort } from "../../protocol/telemetry/open-ports.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { type BoardTelemetry, boardTelemetrySchema } from "#protocol/telemetry/carriers.ts";
+import type { OpenPort } from "#protocol/telemetry/open-ports.ts";
+import { agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
 import { OpenPortsWatch } from "./open-ports-watch.ts";
 import { MeasurementSender } from "./send-measurements.ts";
 

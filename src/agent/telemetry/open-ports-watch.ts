@@ -3,12 +3,12 @@
  * measurement checks it, so an idle board has no timer for this.
  */
 
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodReady } from "../../api/kinds/pod-state.ts";
-import type { PodStatus } from "../../api/kinds/pod-status.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { sameJson } from "../../lib/same-json.ts";
-import type { PodPorts } from "../../protocol/telemetry/open-ports.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import type { Clock } from "#lib/clock.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { PodPorts } from "#protocol/telemetry/open-ports.ts";
 import type { AgentExtension } from "../extension.ts";
 import { findLatestContainer, type ObservedPod, type PodContainer } from "../pod/observed-pod.ts";
 import { PodRun } from "./pod-run.ts";

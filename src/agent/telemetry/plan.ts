@@ -1,9 +1,9 @@
 /** Computes a board's published measurements from its readings. Pure. */
 
-import { epochMs, type FleetDate, type KernelDate, kernelDate, kernelMs, msBetween } from "../../lib/dates.ts";
-import { sameJson } from "../../lib/same-json.ts";
-import type { BoardTelemetry, VolumeUse } from "../../protocol/telemetry/carriers.ts";
-import type { BoardConnection, NodeMesh, NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
+import { epochMs, type FleetDate, type KernelDate, kernelDate, kernelMs, msBetween } from "#lib/dates.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { BoardTelemetry, VolumeUse } from "#protocol/telemetry/carriers.ts";
+import type { BoardConnection, NodeMesh, NodeMetrics } from "#protocol/telemetry/node-telemetry.ts";
 import type { BoardReading, PeerTraffic } from "./ports.ts";
 
 /** The number of WireGuard peers in a report. Those with the latest handshakes are listed; beyond `min`, only those with one. */

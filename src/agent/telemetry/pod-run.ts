@@ -1,7 +1,7 @@
 /** One run of a pod's containers: the ports that it has opened, and for how long it has shown no sign of starting. */
 
-import type { Clock } from "../../lib/clock.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { Clock } from "#lib/clock.ts";
+import { sameJson } from "#lib/same-json.ts";
 import {
   isEphemeral,
   isReportedPort,
@@ -9,7 +9,7 @@ import {
   openPortsMax,
   type PodPorts,
   quietSecondsUntil,
-} from "../../protocol/telemetry/open-ports.ts";
+} from "#protocol/telemetry/open-ports.ts";
 import type { ContainerGauge, RunningContainer } from "./ports.ts";
 
 /** A run may be starting for this long. */

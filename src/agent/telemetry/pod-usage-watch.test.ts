@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { makePod } from "../../../test/support/client/objects.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
+import { makePod } from "#test/support/client/objects.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import type { PodContainer } from "../pod/observed-pod.ts";
 import { PodUsageWatch } from "./pod-usage-watch.ts";
 

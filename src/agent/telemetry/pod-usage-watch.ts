@@ -1,8 +1,8 @@
 /** Measures what each pod of the board uses. It reads the kernel's counters, and has no timer of its own. */
 
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Clock } from "../../lib/clock.ts";
-import type { PodUsage } from "../../protocol/telemetry/carriers.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { PodUsage } from "#protocol/telemetry/carriers.ts";
 import type { AgentExtension } from "../extension.ts";
 import type { ObservedPod } from "../pod/observed-pod.ts";
 import type { RunningContainer, UsageGauge } from "./ports.ts";

@@ -1,7 +1,7 @@
 /** The interface through which a board is measured; implemented in `platform`. */
-import type { KernelDate } from "../../lib/dates.ts";
-import type { BoardConnection } from "../../protocol/telemetry/node-telemetry.ts";
-import type { OpenPort } from "../../protocol/telemetry/open-ports.ts";
+import type { KernelDate } from "#lib/dates.ts";
+import type { BoardConnection } from "#protocol/telemetry/node-telemetry.ts";
+import type { OpenPort } from "#protocol/telemetry/open-ports.ts";
 import type { UsageReading } from "../ports/machine.ts";
 import type { RuntimeContainer } from "../ports/runtime.ts";
 

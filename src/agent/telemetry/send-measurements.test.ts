@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from "vitest";
-import { passTime } from "../../../test/support/lib/pass-time.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
-import { type BoardTelemetry, boardTelemetrySchema } from "../../protocol/telemetry/carriers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { type BoardTelemetry, boardTelemetrySchema } from "#protocol/telemetry/carriers.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { MeasurementSender, type MeasurementSenderOptions } from "./send-measurements.ts";
 
 const amount = { usedBytes: 1, totalBytes: 2 };

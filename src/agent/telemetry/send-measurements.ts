@@ -3,13 +3,13 @@
  * next one replaces them.
  */
 
-import type { Environment } from "../../client/controller.ts";
-import { kernelNow } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { BridgeTelemetry } from "../../protocol/telemetry/bridge-telemetry.ts";
-import type { BoardTelemetry, HomeTelemetryCarrier, PodUsage, VolumeUse } from "../../protocol/telemetry/carriers.ts";
-import type { DiskWrites, UplinkUse } from "../../protocol/telemetry/node-telemetry.ts";
-import type { PodPorts } from "../../protocol/telemetry/open-ports.ts";
+import type { Environment } from "#client/controller.ts";
+import { kernelNow } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { BridgeTelemetry } from "#protocol/telemetry/bridge-telemetry.ts";
+import type { BoardTelemetry, HomeTelemetryCarrier, PodUsage, VolumeUse } from "#protocol/telemetry/carriers.ts";
+import type { DiskWrites, UplinkUse } from "#protocol/telemetry/node-telemetry.ts";
+import type { PodPorts } from "#protocol/telemetry/open-ports.ts";
 import {
   meshMetrics,
   nodeMetrics,

@@ -1,12 +1,12 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { passTime, passTimeUntil } from "../../../test/support/lib/pass-time.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { SimulatedRuntime } from "../../capabilities/demo/board/simulated-runtime.ts";
-import type { TokenRequest } from "../../protocol/board-link.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import type { TokenRequest } from "#protocol/board-link.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTime, passTimeUntil } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 
 const volume = {
   name: "kube-api-access-x",

@@ -2,11 +2,11 @@
  * Manages the service account tokens of the board's pods: requests them when needed, and replaces them before they
  * expire.
  */
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
 import { msUntilRenewal, newTokenFreshMs, signingKeyId } from "./token-life.ts";
 import type { TokenRequester } from "./token-requester.ts";
 

@@ -1,7 +1,7 @@
 /** Decides when a token should be replaced, from its own claims. Pure. */
 import { z } from "zod";
-import { lifetimes } from "../../lib/lifetimes.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 const renewAtShare = 0.8;
 /** A token is replaced at least once a day, however long it is valid. */

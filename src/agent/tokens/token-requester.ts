@@ -1,8 +1,8 @@
 /** Requests tokens from the home voter over the board's link. Each request is answered, refused, or times out. */
-import type { Clock } from "../../lib/clock.ts";
-import type { Random } from "../../lib/random.ts";
-import { Semaphore } from "../../lib/semaphore.ts";
-import { type AgentLink, type TokenAnswer, type TokenRequest, tokenAnswerSchema } from "../../protocol/board-link.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Random } from "#lib/random.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import { type AgentLink, type TokenAnswer, type TokenRequest, tokenAnswerSchema } from "#protocol/board-link.ts";
 import { VoterQuestions } from "../link/voter-questions.ts";
 
 const answerMsMax = 5_000;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { kernelDate } from "../../lib/dates.ts";
+import { kernelDate } from "#lib/dates.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { UsageReading } from "../ports/machine.ts";
 import type { RuntimeContainer } from "../ports/runtime.ts";

@@ -2,9 +2,9 @@
  * Measures the resource usage of this board and its containers on request, so that an idle board does no work for it.
  * Results are reused for a short time.
  */
-import { type Clock, delay, kernelLeadMs } from "../../lib/clock.ts";
-import { epochMs, kernelMs } from "../../lib/dates.ts";
-import { type BoardCounters, type BoardUsage, boardUsageSchema } from "../../protocol/board-usage.ts";
+import { type Clock, delay, kernelLeadMs } from "#lib/clock.ts";
+import { epochMs, kernelMs } from "#lib/dates.ts";
+import { type BoardCounters, type BoardUsage, boardUsageSchema } from "#protocol/board-usage.ts";
 import { label, type ObservedPod, observePods } from "../pod/observed-pod.ts";
 import type { BoardMeter, UsageReading } from "../ports/machine.ts";
 import type { Runtime } from "../ports/runtime.ts";

@@ -1,8 +1,8 @@
 /** The agent's port for PersistentVolumeClaims. Without a driver, pods with claims do not start. */
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Volume } from "../../api/kinds/volume.ts";
-import { claimOfVolume, type PodClaim } from "../../api/pod-claims.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { claimOfVolume, type PodClaim } from "#api/pod-claims.ts";
 import type { PausedContainers } from "../pod/paused-containers.ts";
 import type { PodHooks } from "../pod/pod-hooks.ts";
 import type { Runtime, RuntimeContainer } from "../ports/runtime.ts";

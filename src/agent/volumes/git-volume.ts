@@ -1,8 +1,8 @@
 /** Volumes that begin as a copy of a Git repository. */
 import { rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import type { Volume } from "../../api/kinds/volume.ts";
-import { messageOf } from "../../lib/errors.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { CloneRepository } from "../ports/files.ts";
 import { makeDirectory } from "./make-path.ts";
 import { pathExists } from "./path-exists.ts";

@@ -1,9 +1,9 @@
 /** Checks and creates paths of the board according to `hostPath.type`. */
 import type { Stats } from "node:fs";
 import { stat } from "node:fs/promises";
-import { describeMissingPath } from "../../api/rules/missing-path.ts";
-import { type EngineName, engines } from "../../lib/engines.ts";
-import { messageOf } from "../../lib/errors.ts";
+import { describeMissingPath } from "#api/rules/missing-path.ts";
+import { type EngineName, engines } from "#lib/engines.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { Mounts } from "../ports/files.ts";
 import { makeDirectory, makeFile } from "./make-path.ts";
 import { failedMountError } from "./volume-files.ts";

@@ -4,7 +4,7 @@
  */
 import { lstat, readFile, rename, rm, rmdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import type { Volume } from "../../api/kinds/volume.ts";
+import type { Volume } from "#api/kinds/volume.ts";
 import { configError } from "../pod/step-error.ts";
 import type { Archiver } from "../ports/files.ts";
 import type { RuntimeMount } from "../ports/runtime.ts";

@@ -4,7 +4,7 @@
  */
 import { chmod, mkdir, open, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { hasErrorCode } from "../../lib/errors.ts";
+import { hasErrorCode } from "#lib/errors.ts";
 
 /**
  * Like a recursive `mkdir`, with the umask; resolves with the topmost directory that it created. Node's version wrongly

@@ -1,5 +1,5 @@
-import type { Volume } from "../../api/kinds/volume.ts";
-import { messageOf } from "../../lib/errors.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { Mounts } from "../ports/files.ts";
 import { failedMountError } from "./volume-files.ts";
 

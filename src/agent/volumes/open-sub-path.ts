@@ -5,7 +5,7 @@
 import { constants } from "node:fs";
 import { chmod, type FileHandle, mkdir, open, readdir, realpath, unlink } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { ignoreCodes, ignoreMissing, ignoreMissingPath } from "../../lib/errors.ts";
+import { ignoreCodes, ignoreMissing, ignoreMissingPath } from "#lib/errors.ts";
 import { configError } from "../pod/step-error.ts";
 import { descriptorPath, openWithoutFollowing, pathOnly } from "./held-path.ts";
 

@@ -1,6 +1,6 @@
 /** Checks for files. A read error is thrown, so that it is never mistaken for missing data. */
 import { readdir, stat } from "node:fs/promises";
-import { ignoreMissingPath } from "../../lib/errors.ts";
+import { ignoreMissingPath } from "#lib/errors.ts";
 
 export async function pathExists(path: string): Promise<boolean> {
   return (await stat(path).catch(ignoreMissingPath)) !== undefined;

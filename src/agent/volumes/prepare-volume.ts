@@ -1,10 +1,10 @@
 /** Creates a pod's volumes of all types on the board. */
 import { chmod, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Volume, VolumeProjection } from "../../api/kinds/volume.ts";
-import { quantityValue } from "../../api/meta/quantity.ts";
-import type { EngineName } from "../../lib/engines.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Volume, VolumeProjection } from "#api/kinds/volume.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import type { EngineName } from "#lib/engines.ts";
 import type { PodPlace } from "../pod/downward-api.ts";
 import type { CloneRepository, Mounts } from "../ports/files.ts";
 import type { SliceView } from "../slice/slice-view.ts";

@@ -16,7 +16,7 @@ import {
   writeFile,
 } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import { makeDirectory } from "./make-path.ts";
 import type { VolumeFiles } from "./volume-files.ts";
 

@@ -4,8 +4,8 @@ import { mkdir, mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { startSwapper } from "../../../test/support/agent/volumes/swapper.ts";
-import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { startSwapper } from "#test/support/agent/volumes/swapper.ts";
 import { StepError } from "../pod/step-error.ts";
 import { clearSubPathMounts, containerSubPathDirectory, mountSubPath, removeSubPathMountPoints } from "./sub-path.ts";
 

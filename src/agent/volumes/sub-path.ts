@@ -6,7 +6,7 @@
 
 import { type FileHandle, lstat, mkdir, open, readdir, rmdir, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { ignoreMissing, messageOf } from "../../lib/errors.ts";
+import { ignoreMissing, messageOf } from "#lib/errors.ts";
 import { configError, StepError } from "../pod/step-error.ts";
 import type { Mounts } from "../ports/files.ts";
 import { makeDirectories } from "./make-path.ts";

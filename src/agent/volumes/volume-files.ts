@@ -1,7 +1,7 @@
 /** Computes the files of configMap, secret, downwardAPI and projected volumes by their paths in the volume. Pure. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { DownwardApiFile, Volume, VolumeProjection } from "../../api/kinds/volume.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { DownwardApiFile, Volume, VolumeProjection } from "#api/kinds/volume.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { type PodPlace, resolveFieldRef, resourceValue } from "../pod/downward-api.ts";
 import { StepError } from "../pod/step-error.ts";
 import type { SliceView } from "../slice/slice-view.ts";

@@ -5,10 +5,10 @@
 import { constants } from "node:fs";
 import { chmod, chown, type FileHandle, lstat, open, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Volume } from "../../api/kinds/volume.ts";
-import { claimOfVolume } from "../../api/pod-claims.ts";
-import { messageOf } from "../../lib/errors.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { claimOfVolume } from "#api/pod-claims.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import { claimVolumeOf } from "./claim-driver.ts";
 import { descriptorPath, openWithoutFollowing, pathOnly } from "./held-path.ts";

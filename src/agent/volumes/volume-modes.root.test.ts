@@ -14,10 +14,10 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { podObject, TestMounts } from "../../../test/support/agent/test-board.ts";
-import { testClaims, testDirectories } from "../../../test/support/capabilities/volumes/board/test-directories.ts";
-import { podSchema } from "../../api/kinds/pod.ts";
-import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import { podObject, TestMounts } from "#test/support/agent/test-board.ts";
+import { testClaims, testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
 import { viewSlice } from "../slice/slice-view.ts";
 import { prepareVolume } from "./prepare-volume.ts";
 import { applyFsGroup } from "./volume-group.ts";

@@ -2,11 +2,11 @@ import { mkdir, mkdtemp, readdir, readFile, realpath, rm, stat, writeFile } from
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { podObject, TestMounts } from "../../../test/support/agent/test-board.ts";
-import { testClaims, testDirectories } from "../../../test/support/capabilities/volumes/board/test-directories.ts";
-import { podSchema } from "../../api/kinds/pod.ts";
-import type { SliceObject } from "../../protocol/board-link.ts";
-import { sliceKey } from "../../protocol/board-link.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import { sliceKey } from "#protocol/board-link.ts";
+import { podObject, TestMounts } from "#test/support/agent/test-board.ts";
+import { testClaims, testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
 import type { CloneRepository } from "../ports/files.ts";
 import { viewSlice } from "../slice/slice-view.ts";
 import { type ImageSource, imageMount } from "./image-volume.ts";

@@ -1,7 +1,7 @@
 /** Converts the values of a custom resource to CEL values, with the types and field names of its schema. */
-import type { StructuralSchema } from "../../api/custom/structural-schema.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { StructuralSchema } from "#api/custom/structural-schema.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { celValue } from "./expression.ts";
 
 const reserved = new Set(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { measureProcessorMs } from "../../../test/support/lib/processor-time.ts";
+import { measureProcessorMs } from "#test/support/lib/processor-time.ts";
 import { celValue, compileExpression, optionalValue } from "./expression.ts";
 import { CostError } from "./metered.ts";
 

@@ -1,9 +1,9 @@
 /** Expressions in the Common Expression Language (CEL), as Kubernetes' manifests contain them. */
 
 import { type ASTNode, type Environment, Optional, type ParsedExpression } from "@marcbachmann/cel-js";
-import { messageOf } from "../../lib/errors.ts";
-import { memoizeByText } from "../../lib/memoize-by-text.ts";
-import { tooDeepMessage } from "../../lib/nesting.ts";
+import { messageOf } from "#lib/errors.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
+import { tooDeepMessage } from "#lib/nesting.ts";
 import { environmentWith, type Variables } from "./environment.ts";
 import { typedObjectName } from "./functions/patches.ts";
 import { type Budget, CostError, runWithBudget } from "./metered.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { deploymentResource } from "../../api/kinds/apps/deployment.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { celValue, compileExpression } from "./expression.ts";
 import { applyTypedObject, applyTypedPatch } from "./object-patches.ts";
 import { rewriteTypedLiterals } from "./typed-literals.ts";

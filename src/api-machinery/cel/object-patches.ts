@@ -1,8 +1,8 @@
 /** Applies the results of a MutatingAdmissionPolicy's expressions to an object. */
-import { isPlainObject } from "../../api/meta/schema.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { unknownFields } from "../../api/unknown-fields.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { unknownFields } from "#api/unknown-fields.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { findDuplicate, splitValue } from "../managed-fields/divide.ts";
 import { type FieldType, fieldTypeOf } from "../managed-fields/field-type.ts";
 import { mergeApplied } from "../managed-fields/merge.ts";

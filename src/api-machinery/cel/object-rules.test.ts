@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { StructuralSchema } from "../../api/custom/structural-schema.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
+import type { StructuralSchema } from "#api/custom/structural-schema.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import { checkRules } from "./object-rules.ts";
 
 type Rule = NonNullable<StructuralSchema["x-kubernetes-validations"]>[number];

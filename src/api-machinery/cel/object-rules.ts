@@ -2,13 +2,13 @@
  * The rules of a custom kind (`x-kubernetes-validations`), checked on its objects with Kubernetes' messages. Rules are
  * checked when the object fits the rest of its schema.
  */
-import type { StructuralSchema, ValidationRule } from "../../api/custom/structural-schema.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { type Cause, causesText, duplicate, forbidden, invalid, required } from "../../api/validation/cause.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { ownValue } from "../../lib/own-value.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { StructuralSchema, ValidationRule } from "#api/custom/structural-schema.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { type Cause, causesText, duplicate, forbidden, invalid, required } from "#api/validation/cause.ts";
+import { messageOf } from "#lib/errors.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { toCelWithSchema } from "./cel-of.ts";
 import type { Variables } from "./environment.ts";
 import { CompileError, compileExpression, type Expression, optionalValue } from "./expression.ts";

@@ -3,8 +3,8 @@
  * known in advance, and values that can have several types.
  */
 import type { ASTNode, Environment, ParsedExpression } from "@marcbachmann/cel-js";
-import { elementSchema, fieldsOf, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
-import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
+import { elementSchema, fieldsOf, type Unwrapped, unwrap } from "#api/meta/schema-walk.ts";
+import { type AnyResource, apiVersionOfResource } from "#api/resource.ts";
 import { environmentWith, type Variables } from "./environment.ts";
 
 /** Returns the type error in the expression `text`, or undefined if there is none. */

@@ -1,5 +1,5 @@
 /** Splits a `.env` file into its entries (Compose specification, "Env_file format"). */
-import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 
 export interface EnvEntry {
   readonly line: number;

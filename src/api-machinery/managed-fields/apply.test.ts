@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { define, mapOf, mergeList, mergeSet } from "../../api/meta/schema.ts";
+import { define, mapOf, mergeList, mergeSet } from "#api/meta/schema.ts";
 import { compareFields } from "./compare.ts";
 import { findDuplicate } from "./divide.ts";
 import { pathsOf } from "./field-set.ts";

@@ -1,7 +1,7 @@
 /** Which fields differ between two versions of an object. */
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { ownValue } from "../../lib/own-value.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { splitValue } from "./divide.ts";
 import { emptyFieldSet, type FieldNode, type FieldSet, fieldNode, leafNode } from "./field-set.ts";
 import type { FieldType, KeyField } from "./field-type.ts";

@@ -1,6 +1,6 @@
 /** The refusal of a server-side apply that would change fields of other managers, in Kubernetes' words. */
-import { ApiError } from "../../api/api-error.ts";
-import type { Cause } from "../../api/validation/cause.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Cause } from "#api/validation/cause.ts";
 import { type FieldSet, pathsOf } from "./field-set.ts";
 import { type ManagerKey, managerText } from "./manager.ts";
 import { pathText } from "./path-element.ts";

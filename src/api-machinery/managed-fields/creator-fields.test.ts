@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { customResourceDefinitionResource } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
-import { configMapResource } from "../../api/kinds/config-map.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
+import { customResourceDefinitionResource } from "#api/kinds/apiextensions/custom-resource-definition.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { serviceResource } from "#api/kinds/service.ts";
 import { compareFields } from "./compare.ts";
 import { encodeCreatorFields } from "./creator-fields.ts";
 import { fieldSetText } from "./field-set-text.ts";

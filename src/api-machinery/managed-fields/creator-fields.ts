@@ -1,5 +1,5 @@
 /** Encodes the fields that an object's creator owns. That is nearly all of them, so no field set is built. */
-import { isPlainObject } from "../../api/meta/schema.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
 import { splitValue } from "./divide.ts";
 import { elementToText, joinTexts, nodeText } from "./field-set-text.ts";
 import type { FieldType } from "./field-type.ts";

@@ -1,5 +1,5 @@
 /** Splits a value into its fields or elements, according to its type. */
-import { isPlainObject } from "../../api/meta/schema.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
 import type { FieldType } from "./field-type.ts";
 import { pathElementForField, pathElementForKeys, pathElementForValue, pathText } from "./path-element.ts";
 

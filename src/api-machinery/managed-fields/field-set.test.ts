@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { measureProcessorMs } from "../../../test/support/lib/processor-time.ts";
-import { canonicalJson } from "../../lib/canonical-json.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
+import { measureProcessorMs } from "#test/support/lib/processor-time.ts";
 import {
   difference,
   type FieldSet,

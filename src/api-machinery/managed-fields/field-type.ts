@@ -8,7 +8,7 @@ import {
   isOptionalField,
   type Unwrapped,
   unwrap,
-} from "../../api/meta/schema-walk.ts";
+} from "#api/meta/schema-walk.ts";
 import { omitEmptyFields } from "../protobuf/numbered-fields.ts";
 
 export type FieldType =

@@ -2,10 +2,10 @@
  * The server's form of `managedFields` entries. The fields are kept as a short text, because only clients read them. A
  * getter builds `fieldsV1` from that text on demand.
  */
-import type { ObjectMeta } from "../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { memoizeByText } from "../../lib/memoize-by-text.ts";
-import { nestingMax } from "../../lib/nesting.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
+import { nestingMax } from "#lib/nesting.ts";
 import { emptyFieldSet, type FieldNode, type FieldSet, fieldNode } from "./field-set.ts";
 import { fieldSetText, fieldsV1Json, parseFieldSetText } from "./field-set-text.ts";
 import { readElement } from "./path-element.ts";

@@ -1,5 +1,5 @@
 /** Merges an applied configuration into the live object, and removes the fields that are no longer applied. */
-import { isPlainObject } from "../../api/meta/schema.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
 import { orderElements } from "../patch/element-order.ts";
 import { fieldMap } from "../patch/json-value.ts";
 import { splitValue } from "./divide.ts";

@@ -1,8 +1,8 @@
 /** The elements of field paths, in the notation of FieldsV1 and as messages show them. */
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { canonicalJson } from "../../lib/canonical-json.ts";
-import { ownValue } from "../../lib/own-value.ts";
-import { parseJsonOrUndefined } from "../../lib/parse-json.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
 import type { KeyField } from "./field-type.ts";
 
 /** Limits the cache of path elements: a kind's field names repeat, but map keys are unlimited in number. */

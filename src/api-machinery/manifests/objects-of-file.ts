@@ -1,11 +1,11 @@
 /** Parses a file of a ManifestSource into objects. Only this module depends on the formats of such files. */
 import { isMap, isNode, isScalar, isSeq } from "yaml";
-import { manifestObjects } from "../../api/rules/manifests/manifest-object.ts";
-import { type FieldLines, type ObjectInFile, placeObject } from "../../api/rules/manifests/placed-object.ts";
-import { pathSegment } from "../../api/validation/names.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { findPlaceholderProblem } from "../../lib/placeholder-file.ts";
-import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { manifestObjects } from "#api/rules/manifests/manifest-object.ts";
+import { type FieldLines, type ObjectInFile, placeObject } from "#api/rules/manifests/placed-object.ts";
+import { pathSegment } from "#api/validation/names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { findPlaceholderProblem } from "#lib/placeholder-file.ts";
+import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import { eachYamlDocument, type YamlDocument } from "../yaml/yaml-document.ts";
 import { yamlValue } from "../yaml/yaml-value.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { buildOpenApiDocument } from "./build-document.ts";
 import type { GroupVersionKind, OpenApiSchema } from "./definitions.ts";
 

@@ -1,9 +1,9 @@
 /** Builds the OpenAPI v2 document, which `kubectl` uses for validation, `explain` and dry runs. */
-import { bodyKinds } from "../../api/body-kinds.ts";
-import { deleteOptionsSchema } from "../../api/meta/delete-options.ts";
-import { listMetaSchema } from "../../api/meta/list-meta.ts";
-import { apiStatusSchema } from "../../api/meta/status.ts";
-import type { AnyResource } from "../../api/resource.ts";
+import { bodyKinds } from "#api/body-kinds.ts";
+import { deleteOptionsSchema } from "#api/meta/delete-options.ts";
+import { listMetaSchema } from "#api/meta/list-meta.ts";
+import { apiStatusSchema } from "#api/meta/status.ts";
+import type { AnyResource } from "#api/resource.ts";
 import {
   addDefinition,
   type Definitions,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { apiVersionOfResource } from "../../api/resource.ts";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { apiVersionOfResource } from "#api/resource.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { answeredFields } from "./answered-fields.ts";
 import { buildOpenApiDocument } from "./build-document.ts";
 import { groupVersionPath, writeOpenApiV3 } from "./build-v3.ts";

@@ -3,7 +3,7 @@
  * object that it applies, so shared parts appear only once, under `components`.
  */
 
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { answeredFields } from "./answered-fields.ts";
 import type { OpenApiDocument } from "./build-document.ts";
 import type { OpenApiSchema } from "./definitions.ts";

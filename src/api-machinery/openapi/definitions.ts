@@ -1,7 +1,7 @@
 /** OpenAPI v2 definitions from the zod schemas of the kinds. */
 
 import type { z } from "zod";
-import { fieldsOf, isOptionalField, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
+import { fieldsOf, isOptionalField, type Unwrapped, unwrap } from "#api/meta/schema-walk.ts";
 import { omitEmptyFields } from "../protobuf/numbered-fields.ts";
 
 /** A JSON schema as OpenAPI v2 has it, with Kubernetes' extensions. */

@@ -1,5 +1,5 @@
 /** One request that a resource answers, as an OpenAPI v2 operation. */
-import type { AnyResource } from "../../api/resource.ts";
+import type { AnyResource } from "#api/resource.ts";
 import { definitionRef, type GroupVersionKind, type OpenApiSchema } from "./definitions.ts";
 import { type Action, bodyParameter, type OpenApiParameter, patchParameter, queryParameters } from "./parameters.ts";
 

@@ -1,6 +1,6 @@
 /** The requests that a resource answers, as OpenAPI v2 paths. */
-import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
-import { type Subresource, subresourceEntry, type Verb } from "../../api/subresources.ts";
+import { type AnyResource, apiVersionOfResource } from "#api/resource.ts";
+import { type Subresource, subresourceEntry, type Verb } from "#api/subresources.ts";
 import {
   buildOperation,
   type Method,

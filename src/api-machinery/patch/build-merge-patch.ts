@@ -1,6 +1,6 @@
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { ownValue } from "../../lib/own-value.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { JsonObject } from "./json-value.ts";
 
 /** Returns the JSON merge patch (RFC 7386) that turns `before` into `after`. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { measureProcessorMs } from "../../../test/support/lib/processor-time.ts";
+import { measureProcessorMs } from "#test/support/lib/processor-time.ts";
 import { applyJsonPatch } from "./json-patch.ts";
 
 const json = (text: string) => JSON.parse(text);

@@ -1,8 +1,8 @@
 /** JSON patches (RFC 6902): a list of operations on paths, of which all happen or none. */
 import { z } from "zod";
-import { ApiError } from "../../api/api-error.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type JsonObject, refuseDeepNesting } from "./json-value.ts";
 import { copyJson, PatchCost } from "./patch-cost.ts";
 

@@ -1,7 +1,7 @@
 /** Helpers for patching JSON values: they treat `__proto__` as an ordinary key, and limit nesting. */
-import { ApiError } from "../../api/api-error.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { nestingMax, tooDeepMessage } from "../../lib/nesting.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { nestingMax, tooDeepMessage } from "#lib/nesting.ts";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 

@@ -1,5 +1,5 @@
-import { ApiError } from "../../api/api-error.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
 import { fieldMap, type JsonObject, refuseDeepNesting } from "./json-value.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** A person's edit of an object as a patch, for `bramble edit` and the dashboard's editor. */
-import type { PlainObject } from "../../api/rules/manifests/manifest-object.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { buildMergePatch } from "./build-merge-patch.ts";
 import type { JsonObject } from "./json-value.ts";
 import { applyMergePatch } from "./merge-patch.ts";

@@ -1,8 +1,8 @@
 /** Limits the work of applying a patch, because a short patch can copy a lot of data. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { tooDeepMessage } from "../../lib/nesting.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { tooDeepMessage } from "#lib/nesting.ts";
 
 /** The number of bytes that all copy operations of one patch may add. */
 const copiedBytesMax = 3 * 1024 * 1024;

@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { measureProcessorMs } from "../../../test/support/lib/processor-time.ts";
-import { daemonSetSchema } from "../../api/kinds/apps/daemon-set.ts";
-import { configMapSchema } from "../../api/kinds/config-map.ts";
-import { nodeSchema } from "../../api/kinds/node.ts";
-import { podSchema } from "../../api/kinds/pod.ts";
+import { daemonSetSchema } from "#api/kinds/apps/daemon-set.ts";
+import { configMapSchema } from "#api/kinds/config-map.ts";
+import { nodeSchema } from "#api/kinds/node.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { measureProcessorMs } from "#test/support/lib/processor-time.ts";
 import { applyMergePatch } from "./merge-patch.ts";
 import { applyStrategicMergePatch } from "./strategic-merge-patch.ts";
 

@@ -3,10 +3,10 @@
  * by element. The schema names these lists and their keys.
  */
 import type { z } from "zod";
-import { ApiError } from "../../api/api-error.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { elementSchema, fieldSchema, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
-import { canonicalJson } from "../../lib/canonical-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { elementSchema, fieldSchema, type Unwrapped, unwrap } from "#api/meta/schema-walk.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
 import { orderElements } from "./element-order.ts";
 import { fieldMap, type JsonObject, refuseDeepNesting } from "./json-value.ts";
 

@@ -1,5 +1,5 @@
 /** Bodies in `application/vnd.kubernetes.protobuf`: four bytes of magic, then an envelope that names what is in it. */
-import { findBodySchema } from "../../api/body-kinds.ts";
+import { findBodySchema } from "#api/body-kinds.ts";
 import { decodeMessage, hasMessage } from "./decode-message.ts";
 import { bytesOf, MalformedProtobufError, utf8Text, wireFields } from "./wire-reader.ts";
 

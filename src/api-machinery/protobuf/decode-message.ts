@@ -4,8 +4,8 @@
  */
 
 import type { z } from "zod";
-import { fieldsOf, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
-import { nestingMax, tooDeepMessage } from "../../lib/nesting.ts";
+import { fieldsOf, type Unwrapped, unwrap } from "#api/meta/schema-walk.ts";
+import { nestingMax, tooDeepMessage } from "#lib/nesting.ts";
 import { fieldNumbers } from "./field-numbers.ts";
 import { numberedFields } from "./numbered-fields.ts";
 import { readBase64, readNumber, readRawJson, readText, type ValueReader, wellKnownReaders } from "./value-readers.ts";

@@ -1,5 +1,5 @@
 /** Converts single Protocol Buffers values to JSON values. */
-import { base64OfBytes } from "../../api/meta/base64.ts";
+import { base64OfBytes } from "#api/meta/base64.ts";
 import { bytesOf, MalformedProtobufError, utf8Text, type WireField, wireFields } from "./wire-reader.ts";
 
 /** Reads one value; returns undefined if JSON omits it. Throws `MalformedProtobufError`. */

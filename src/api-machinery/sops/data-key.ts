@@ -1,6 +1,6 @@
 /** Recovers the key that a file's values are encrypted with. SOPS stores it encrypted for each age recipient. */
 import { armor, Decrypter } from "age-encryption";
-import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 
 export interface AgeKeys {
   /** The contents of key files, as `age-keygen` writes them, by the places that they come from. */

@@ -2,7 +2,7 @@
  * Decrypts a file of SOPS. Each value is replaced where it stands, so the file keeps its layout, and a message about
  * the plain file has the line of the encrypted one.
  */
-import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { ManifestFile } from "../manifests/objects-of-file.ts";
 import { type AgeKeys, recoverDataKey } from "./data-key.ts";
 import {

@@ -1,8 +1,8 @@
 /** Decrypts the values that SOPS has encrypted with one data key, and verifies their MAC. */
 import { RE2JS } from "re2js";
-import { bytesOfBase64 } from "../../api/meta/base64.ts";
-import { concatenate } from "../../lib/byte-arrays.ts";
-import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { bytesOfBase64 } from "#api/meta/base64.ts";
+import { concatenate } from "#lib/byte-arrays.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { StoredValue } from "./stored-file.ts";
 
 export interface PlainValue {

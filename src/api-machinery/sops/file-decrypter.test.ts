@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { ageKey, otherAgeKey, readEncrypted, readPlain } from "../../../test/support/sops-files.ts";
+import { ageKey, otherAgeKey, readEncrypted, readPlain } from "#test/support/sops-files.ts";
 import { FileDecrypter } from "./file-decrypter.ts";
 
 function createDecrypter(keys = ageKey): FileDecrypter {

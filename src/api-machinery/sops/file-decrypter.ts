@@ -1,10 +1,10 @@
 /** Decrypts the SOPS files of one command or one commit. The keys and the cryptography are loaded for the first one. */
-import { base64OfBytes, base64OfText, bytesOfBase64, isBase64 } from "../../api/meta/base64.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import type { PlainObject } from "../../api/rules/manifests/manifest-object.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { Lazy } from "../../lib/lazy.ts";
-import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { base64OfBytes, base64OfText, bytesOfBase64, isBase64 } from "#api/meta/base64.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { UsageError } from "#lib/errors.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { ManifestFile } from "../manifests/objects-of-file.ts";
 import type { AgeKeys } from "./data-key.ts";
 import type { DecryptedFile } from "./decrypt-file.ts";

@@ -1,5 +1,5 @@
 /** Reads the dotenv and INI files of SOPS. */
-import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 import { createLineFinder, type StoredFile, type StoredValue, type TextEdit } from "./stored-file.ts";
 
 /** Throws `UnreadableTextError`. SOPS takes all text after the first `=` as the value, including quotes. */

@@ -1,6 +1,6 @@
 /** Keeps decrypted values out of all objects but Secrets. More people may read the others, and diffs show them. */
 import { isMap, isSeq } from "yaml";
-import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import { parseYaml, type YamlDocument } from "../yaml/yaml-document.ts";
 import { yamlValue } from "../yaml/yaml-value.ts";
 import type { DecryptedFile } from "./decrypt-file.ts";

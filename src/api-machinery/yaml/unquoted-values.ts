@@ -3,8 +3,8 @@
  * `password: !Summer24`. No message shows the value.
  */
 import { isMap, isPair, isScalar, isSeq, Scalar, visit } from "yaml";
-import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
-import { findTightComment, isPasswordName } from "../../lib/typed-password.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
+import { findTightComment, isPasswordName } from "#lib/typed-password.ts";
 import type { YamlDocument } from "./yaml-document.ts";
 
 export interface UnquotedValue {

@@ -13,8 +13,8 @@ import {
   type Scalar,
   visit,
 } from "yaml";
-import { nestingMax, tooDeepMessage } from "../../lib/nesting.ts";
-import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { nestingMax, tooDeepMessage } from "#lib/nesting.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 
 export interface YamlDocument {
   /** The syntax tree. Its scalars are the source text, not yet converted to numbers or booleans. */

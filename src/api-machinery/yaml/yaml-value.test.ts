@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { z } from "zod";
-import { textOfBytes } from "../../lib/text-of-bytes.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import { parseYaml } from "./yaml-document.ts";
 import { settingsValue, yamlValue } from "./yaml-value.ts";
 

@@ -2,9 +2,9 @@
 
 import { type Alias, isAlias, isMap, isScalar, isSeq, type Node, Scalar, type YAMLMap } from "yaml";
 import type { z } from "zod";
-import { elementSchema, fieldSchema, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
-import { nestingMax, tooDeepMessage } from "../../lib/nesting.ts";
-import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { elementSchema, fieldSchema, type Unwrapped, unwrap } from "#api/meta/schema-walk.ts";
+import { nestingMax, tooDeepMessage } from "#lib/nesting.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 import { type PlainValue, parsePlainScalar } from "./plain-value.ts";
 import { unknownAliasMessage, type YamlDocument } from "./yaml-document.ts";
 

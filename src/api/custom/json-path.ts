@@ -4,7 +4,7 @@
  * `.spec.replicas`, `.metadata.annotations.example\.com/name`, `.status.conditions[?(@.type=="Ready")].status`,
  * `.spec.ports[0]`, `.spec.ports[*].name`, `.status.conditions[-1:].type`, `.metadata.labels['example\.com/name']`
  */
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { isPlainObject } from "../meta/schema.ts";
 
 type Step =

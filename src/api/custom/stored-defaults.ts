@@ -1,5 +1,5 @@
 /** Applies defaults to stored objects, because their definition may have gained defaults after they were written. */
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import { isPlainObject } from "../meta/schema.ts";
 import type { StructuralSchema } from "./structural-schema.ts";

@@ -1,6 +1,6 @@
 /** The subset of JSON Schema that Kubernetes supports for custom kinds. Other keywords have no effect. */
 import { z } from "zod";
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { isPlainObject } from "../meta/schema.ts";
 
 const count = z.int().nonnegative().optional();

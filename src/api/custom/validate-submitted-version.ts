@@ -1,6 +1,6 @@
 /** Stricter validation for a version of a custom kind. Without it, these mistakes would show only on Kubernetes. */
 
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { CustomVersion } from "../kinds/apiextensions/custom-resource-definition-spec.ts";
 import type { Cause } from "../validation/cause.ts";
 import { forbidden, invalid, markAsWarnings, required } from "../validation/cause.ts";

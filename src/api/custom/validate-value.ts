@@ -1,8 +1,8 @@
 /** Validates a value against the JSON Schema of its custom kind, with Kubernetes' messages. */
 
 import { RE2JS } from "re2js";
-import { memoizeByText } from "../../lib/memoize-by-text.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { isPlainObject } from "../meta/schema.ts";
 import {
   type Cause,

@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { kindEffect } from "../../../scripts/kind-effects.ts";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { kindEffect } from "#scripts/kind-effects.ts";
 import { fieldsOf, unwrap } from "../meta/schema-walk.ts";
 import { type AnyResource, qualifiedPlural } from "../resource.ts";
 import { fieldsWithoutEffect } from "./fields-without-effect.ts";

@@ -1,5 +1,5 @@
 /** Settings for k3s, MetalLB, kube-vip and CoreDNS that have no effect here, and their replacements. */
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { isConfigMap, isService } from "../kinds/kind-guards.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import { voterRolesAnnotation, voterRolesNamespace, voterRoleWarnings } from "../rules/voter-roles.ts";

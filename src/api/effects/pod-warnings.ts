@@ -1,6 +1,6 @@
 /** Warnings about pods that are valid but probably mistaken, or that use deprecated names. */
 
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Container } from "../kinds/container.ts";
 import type { PodSpec } from "../kinds/pod-spec.ts";
 import { appArmorAnnotation } from "../kinds/security-context.ts";

@@ -1,6 +1,6 @@
 /** Warnings about valid values that are probably typing errors: units, image names, and typographic characters. */
 
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Container } from "../kinds/container.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import { quantityMilliValue } from "../meta/quantity.ts";

@@ -1,7 +1,7 @@
 /** The spec of a PersistentVolumeClaim, also used in templates for claims of pods. */
 
 import { z } from "zod";
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Column } from "../define-resource.ts";
 import { labelSelectorSchema } from "../meta/label-selector.ts";
 import { templateMetaSchema } from "../meta/object-meta.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import { parseOrRefuse } from "../parse-object.ts";
 

@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { objectOf } from "../../../test/support/api/arbitrary-object.ts";
-import { created } from "../../../test/support/api/kind-under-test.ts";
-import { minimalObjects } from "../../../test/support/api/minimal-objects.ts";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { objectOf } from "#test/support/api/arbitrary-object.ts";
+import { created } from "#test/support/api/kind-under-test.ts";
+import { minimalObjects } from "#test/support/api/minimal-objects.ts";
 import { parseOrRefuse } from "../parse-object.ts";
 import { apiVersionOfResource } from "../resource.ts";
 

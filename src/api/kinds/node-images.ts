@@ -1,4 +1,4 @@
-import { memoize } from "../../lib/memoize.ts";
+import { memoize } from "#lib/memoize.ts";
 import { fullImageName } from "../rules/images/image-name.ts";
 import type { Node } from "./node.ts";
 

@@ -1,7 +1,7 @@
 /** Manifests as older books print them, and the objects of today that they become. */
 import { describe, expect, it } from "vitest";
-import { createErrors, kindUnderTest } from "../../../test/support/api/kind-under-test.ts";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { createErrors, kindUnderTest } from "#test/support/api/kind-under-test.ts";
 import { parseOrRefuse } from "../parse-object.ts";
 
 const { resources } = builtInKinds;

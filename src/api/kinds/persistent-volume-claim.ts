@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { ownValue } from "../../lib/own-value.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { defineResource } from "../define-resource.ts";
 import { conditionStatusSchema } from "../meta/condition.ts";
 import { objectMetaSchema } from "../meta/object-meta.ts";

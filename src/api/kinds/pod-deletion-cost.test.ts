@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { makePod } from "../../../test/support/client/objects.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { deletionCostOf, validateDeletionCost } from "./pod-deletion-cost.ts";
 import { validatePodUpdate } from "./validate-pod.ts";
 

@@ -1,11 +1,5 @@
 import { describe, expect, it } from "vitest";
-import {
-  cells,
-  created,
-  createErrors,
-  kindUnderTest,
-  updateErrors,
-} from "../../../test/support/api/kind-under-test.ts";
+import { cells, created, createErrors, kindUnderTest, updateErrors } from "#test/support/api/kind-under-test.ts";
 
 const metadata = { name: "q", namespace: "default", creationTimestamp: "2026-01-01T00:00:00Z" };
 const limitRange = kindUnderTest("v1", "LimitRange");

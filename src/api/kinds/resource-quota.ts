@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { defineResource } from "../define-resource.ts";
 import { objectMetaSchema } from "../meta/object-meta.ts";
 import { compareQuantities, quantityMilliValue } from "../meta/quantity.ts";

@@ -1,5 +1,5 @@
 /** Fields that a Service keeps when an update leaves them out. */
-import { sameJson } from "../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { needsHealthCheckPort, usesNodePorts } from "./service-needs.ts";
 import { isReachedFromOutside, type ServicePort, type ServiceSpec } from "./service-spec.ts";
 

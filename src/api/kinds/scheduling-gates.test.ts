@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { created, kindUnderTest, updateErrors } from "../../../test/support/api/kind-under-test.ts";
+import { created, kindUnderTest, updateErrors } from "#test/support/api/kind-under-test.ts";
 import { validateNewGates } from "./scheduling-gates.ts";
 
 const pod = kindUnderTest("v1", "Pod");

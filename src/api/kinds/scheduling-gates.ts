@@ -1,6 +1,6 @@
 /** Scheduling gates, which are set when a pod is created. The pod is not scheduled until all are removed. */
-import { ownValue } from "../../lib/own-value.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type Cause, duplicate, forbidden, invalid } from "../validation/cause.ts";
 import { labelKey } from "../validation/names.ts";
 import type { NodeSelectorTerm } from "./node-selector.ts";

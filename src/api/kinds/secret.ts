@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { ownValue } from "../../lib/own-value.ts";
-import { parseJsonOrUndefined } from "../../lib/parse-json.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
 import { defineResource } from "../define-resource.ts";
 import { base64OfText, textOfBase64 } from "../meta/base64.ts";
 import { objectMetaSchema } from "../meta/object-meta.ts";

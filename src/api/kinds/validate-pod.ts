@@ -1,5 +1,5 @@
 /** Validates pods and their updates. */
-import { sameJson } from "../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import { withClaimsForFolders } from "../rules/volumes/former-folders.ts";
 import { type Cause, forbidden } from "../validation/cause.ts";

@@ -1,5 +1,5 @@
 /** Validates changes of a running pod's requests and limits, which its subresource `resize` makes. */
-import { sameJson } from "../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
 import { type Cause, forbidden, invalid, notSupported } from "../validation/cause.ts";
 import type { Container } from "./container.ts";

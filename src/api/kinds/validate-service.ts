@@ -1,6 +1,6 @@
 /** Validates Services and their updates. */
 
-import { sameJson } from "../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type Cause, forbidden, invalid, required } from "../validation/cause.ts";
 import { validateChoice, validateText } from "../validation/checks.ts";
 import { dnsSubdomain, labelKey } from "../validation/names.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { parseObject } from "../parse-object.ts";
 import type { AnyResource } from "../resource.ts";
 

@@ -1,6 +1,6 @@
 /** Declares an annotation whose value is JSON, such as an order of the leader or a board's report on it. */
 import type { z } from "zod";
-import { jsonAs } from "../../lib/parse-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 export interface AnnotatedObject {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };

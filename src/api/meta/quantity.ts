@@ -1,6 +1,6 @@
 /** Amounts of a resource as Kubernetes writes them: `100m`, `1Gi`, `2.5`, `1e3`. */
 import { z } from "zod";
-import { memoizeByText } from "../../lib/memoize-by-text.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
 import { annotate } from "./schema.ts";
 
 /** A parsed resource quantity, in billionths of a unit. As in Kubernetes, anything finer is rounded up. */

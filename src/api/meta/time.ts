@@ -1,6 +1,6 @@
 /** Points in time as the API writes them: RFC 3339 in UTC. */
 import { z } from "zod";
-import { epochMs, type FleetDate } from "../../lib/dates.ts";
+import { epochMs, type FleetDate } from "#lib/dates.ts";
 import { annotate } from "./schema.ts";
 
 const lengthMax = 40;

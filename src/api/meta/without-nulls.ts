@@ -1,7 +1,7 @@
 /** Removes nulls that clients send: most mean that a field is absent. */
 
 import type { z } from "zod";
-import { nestingMax } from "../../lib/nesting.ts";
+import { nestingMax } from "#lib/nesting.ts";
 import { apiMetaOf, isPlainObject } from "./schema.ts";
 import { fieldsOf, type Unwrapped, unwrap } from "./schema-walk.ts";
 

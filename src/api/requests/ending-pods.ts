@@ -1,5 +1,5 @@
 /** Follows the pods that a command or page has ended. It waits for no board that is away, but names each. */
-import { formatBoardNames } from "../../lib/board-names.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { apiPath } from "../api-path.ts";
 import type { Node } from "../kinds/node.ts";
 import type { Pod } from "../kinds/pod.ts";

@@ -1,7 +1,7 @@
 /** A board's health table on its Node: the rows in an annotation, and the conditions that follow from them. */
 
 import { z } from "zod";
-import { describeRow, type FaultCondition, faultConditions, type HealthRow } from "../../lib/parts/fault.ts";
+import { describeRow, type FaultCondition, faultConditions, type HealthRow } from "#lib/parts/fault.ts";
 import type { Node } from "../kinds/node.ts";
 import type { NodeCondition } from "../kinds/node-status.ts";
 import { withCondition } from "../meta/condition.ts";

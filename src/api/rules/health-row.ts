@@ -1,6 +1,6 @@
 /** A row of a board's health table, as it appears on Nodes, in topics and in the board's own record. */
 import { z } from "zod";
-import { faultConditions, type HealthRow } from "../../lib/parts/fault.ts";
+import { faultConditions, type HealthRow } from "#lib/parts/fault.ts";
 
 export const healthRowSchema = z.object({
   part: z.string().meta({ description: "The part of the board, such as mesh, services, names or hardware." }),

@@ -1,5 +1,5 @@
 /** Tells a pod that is broken from one that is only starting, as after a power cut. Pure. */
-import { memoize } from "../../lib/memoize.ts";
+import { memoize } from "#lib/memoize.ts";
 import type { Pod } from "../kinds/pod.ts";
 import { boardRestarted, boardRestartsOf, stoppedByOrder } from "../kinds/pod-disruption.ts";
 import { isPodReady } from "../kinds/pod-state.ts";

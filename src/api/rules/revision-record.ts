@@ -3,8 +3,8 @@
  * such as `revision 3 by alice`, and the API server adds the time. This needs no further write, and leaves the
  * annotations of ReplicaSets as they are in Kubernetes.
  */
-import { ownValue } from "../../lib/own-value.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { ObjectMeta } from "../meta/object-meta.ts";
 import { isPlainObject } from "../meta/schema.ts";
 import { changedByAnnotation } from "./deployment/names.ts";

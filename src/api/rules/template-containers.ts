@@ -1,5 +1,5 @@
 /** Finds and changes the containers in a workload's template. `bramble set` and the dashboard share it. */
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { EnvFromSource, EnvVar } from "../kinds/container.ts";
 import { isPlainObject } from "../meta/schema.ts";
 import type { PlainObject } from "./manifests/manifest-object.ts";

@@ -1,6 +1,6 @@
 /** Compares pod templates as their owner sees them: a restart, a stop or a start is no change. */
 import { z } from "zod";
-import { contentVersion } from "../../lib/content-version.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import { stoppedLabel } from "./stopped-workload.ts";
 
 export const restartedAtKey = "kubectl.kubernetes.io/restartedAt";

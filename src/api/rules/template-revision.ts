@@ -1,7 +1,7 @@
 /** The data of a ControllerRevision: the pod template of a DaemonSet or StatefulSet, in Kubernetes' own format. */
 import { z } from "zod";
-import { canonicalJson } from "../../lib/canonical-json.ts";
-import { memoize } from "../../lib/memoize.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
+import { memoize } from "#lib/memoize.ts";
 import type { ControllerRevision } from "../kinds/apps/controller-revision.ts";
 import { type PodTemplateSpec, podTemplateSpecSchema } from "../kinds/pod-template.ts";
 

@@ -1,6 +1,6 @@
 /** Words for the boards that are away while their pods are removed. */
 
-import { formatBoardNames } from "../../lib/board-names.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { isNodeReady, type Node } from "../kinds/node.ts";
 import type { Pod } from "../kinds/pod.ts";
 import { isPodFinished } from "../kinds/pod-state.ts";

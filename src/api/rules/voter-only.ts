@@ -2,7 +2,7 @@
  * A voter-only machine, such as a NAS, runs no pods and so has no Node. It describes itself in a ConfigMap instead, which
  * voters of every release store.
  */
-import type { HealthRow } from "../../lib/parts/fault.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
 import type { ConfigMap } from "../kinds/config-map.ts";
 import { healthAnnotation, healthOf, healthText } from "./board-health.ts";
 

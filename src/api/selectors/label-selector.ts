@@ -1,5 +1,5 @@
 /** Matches label selectors against labels, and formats them as text. */
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { LabelSelector } from "../meta/label-selector.ts";
 
 export type Labels = Readonly<Record<string, string>>;

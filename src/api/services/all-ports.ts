@@ -1,5 +1,5 @@
 /** Services whose address forwards every port, and ping, to one pod. */
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 /** On a Service: `2/3`. Its address forwards every port to one of its pods, here to the second of three replicas. */
 export const allPortsAnnotation = "bramble.io/all-ports";

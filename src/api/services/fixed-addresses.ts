@@ -1,5 +1,5 @@
 /** The fixed addresses of a Service: addresses of the user's choice that lead to its pod, on every port. */
-import { parseAddress } from "../../lib/ipv4.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 import type { Service } from "../kinds/service.ts";
 
 /**

@@ -2,7 +2,7 @@
  * Turns a pod into an endpoint of a Service. The fleet's EndpointSlices and the boards use the same functions, so that
  * they cannot disagree.
  */
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { findNamedPort } from "../kinds/named-port.ts";
 import type { Pod } from "../kinds/pod.ts";
 import { isPodFinished, isPodReady } from "../kinds/pod-state.ts";

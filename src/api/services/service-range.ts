@@ -1,5 +1,5 @@
 /** The fleet's range of Service addresses, with the fixed addresses of the API and of DNS. */
-import { addressAt, parsePrefix } from "../../lib/ipv4.ts";
+import { addressAt, parsePrefix } from "#lib/ipv4.ts";
 
 export const defaultServiceCidr = "10.43.0.0/16";
 

@@ -1,5 +1,5 @@
 /** Selects the endpoints that get new connections to a port of a Service. */
-import { includesAddress, parseAddress, parsePrefix } from "../../lib/ipv4.ts";
+import { includesAddress, parseAddress, parsePrefix } from "#lib/ipv4.ts";
 import type { BoardServiceEndpoint, BoardServicePort } from "./board-service.ts";
 
 export interface Target {

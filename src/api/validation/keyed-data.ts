@@ -1,5 +1,5 @@
 /** Validates the content of ConfigMaps and Secrets. */
-import { utf8Length } from "../../lib/utf8-length.ts";
+import { utf8Length } from "#lib/utf8-length.ts";
 import { base64ByteLength, isBase64 } from "../meta/base64.ts";
 import { type Cause, forbidden, invalid, tooLong } from "./cause.ts";
 import { configKey } from "./names.ts";

@@ -1,7 +1,7 @@
 /** Validates an object's metadata, and changes of it. */
 
-import { sameJson } from "../../lib/same-json.ts";
-import { utf8Length } from "../../lib/utf8-length.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { utf8Length } from "#lib/utf8-length.ts";
 import type { ObjectMeta, TemplateMeta } from "../meta/object-meta.ts";
 import { type Cause, forbidden, invalid, markAsWarnings, required, tooLong } from "./cause.ts";
 import { validateEach } from "./checks.ts";

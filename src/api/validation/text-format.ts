@@ -1,5 +1,5 @@
 /** Checks the JSON Schema formats that Kubernetes checks in custom kinds. Other formats are ignored. */
-import { ownValue } from "../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { isBase64 } from "../meta/base64.ts";
 import { parseTime } from "../meta/time.ts";
 import { dnsSubdomain } from "./names.ts";

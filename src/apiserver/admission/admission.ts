@@ -1,15 +1,15 @@
 /** The input and output of admission steps. */
-import type { Identity } from "../../api/exchange.ts";
-import type { KindTable } from "../../api/kind-table.ts";
-import { isPod } from "../../api/kinds/kind-guards.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import type { Clock } from "../../lib/clock.ts";
-import type { KeyedMutex } from "../../lib/keyed-mutex.ts";
-import type { Random } from "../../lib/random.ts";
-import type { Member } from "../../replication/ports.ts";
-import type { Compare, Mutation } from "../../store/types.ts";
+import type { Identity } from "#api/exchange.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import { isPod } from "#api/kinds/kind-guards.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { KeyedMutex } from "#lib/keyed-mutex.ts";
+import type { Random } from "#lib/random.ts";
+import type { Member } from "#replication/ports.ts";
+import type { Compare, Mutation } from "#store/types.ts";
 import type { Access } from "../authorization/create-access.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { DefaultPriority } from "./default-priority.ts";

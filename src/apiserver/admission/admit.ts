@@ -3,8 +3,8 @@
  * fleet.
  */
 
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import {
   type AdmissionContext,
   type AdmissionRequest,

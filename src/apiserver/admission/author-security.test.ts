@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { describeConnection } from "../streams/connect-options.ts";
 
 const team = { user: "team", groups: ["system:authenticated"] };

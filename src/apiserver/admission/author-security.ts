@@ -3,21 +3,21 @@
  * without rights in the whole fleet may write and enter only pods that meet `baseline`. Other people's pods go on running.
  */
 
-import { ApiError } from "../../api/api-error.ts";
-import { isPod } from "../../api/kinds/kind-guards.ts";
-import { namespaceResource } from "../../api/kinds/namespace.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import { podTemplateSpecSchema } from "../../api/kinds/pod-template.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { specReferences } from "../../api/pod-references.ts";
-import { composeProjectLabel } from "../../api/rules/applications/application-ref.ts";
-import { allContainers, type CheckedPod, type Violation } from "../../api/rules/pod-security/check.ts";
-import { podSecurityViolations, violationsText } from "../../api/rules/pod-security/evaluate.ts";
-import { hasPodSecurityLevel } from "../../api/rules/pod-security/namespace-policies.ts";
-import { digestTemplate } from "../../api/rules/template-essence.ts";
-import { variantOfLabel } from "../../api/rules/variant-label.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isPod } from "#api/kinds/kind-guards.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { specReferences } from "#api/pod-references.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { allContainers, type CheckedPod, type Violation } from "#api/rules/pod-security/check.ts";
+import { podSecurityViolations, violationsText } from "#api/rules/pod-security/evaluate.ts";
+import { hasPodSecurityLevel } from "#api/rules/pod-security/namespace-policies.ts";
+import { digestTemplate } from "#api/rules/template-essence.ts";
+import { variantOfLabel } from "#api/rules/variant-label.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { readCollection } from "../storage/object-store.ts";
 import type { AdmissionContext, AdmissionRequest, Submitted, ValidatingStep } from "./admission.ts";

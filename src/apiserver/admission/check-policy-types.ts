@@ -1,10 +1,10 @@
 /** Type-checks the expressions of a ValidatingAdmissionPolicy, and writes the warnings to its status. */
 
-import type { KindTable } from "../../api/kind-table.ts";
-import type { ValidatingAdmissionPolicy } from "../../api/kinds/admissionregistration/validating-admission-policy.ts";
-import { isValidatingPolicy } from "../../api/kinds/kind-guards.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import type { ValidatingAdmissionPolicy } from "#api/kinds/admissionregistration/validating-admission-policy.ts";
+import { isValidatingPolicy } from "#api/kinds/kind-guards.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { MutatingStep } from "./admission.ts";
 
 type Spec = ValidatingAdmissionPolicy["spec"];
@@ -23,8 +23,8 @@ export const checkPolicyTypes: MutatingStep = async ({ builtInKinds }, { subreso
 async function findTypeWarnings({ matchConstraints, validations = [] }: Spec, builtInKinds: KindTable) {
   const kinds = findMatchedKinds(matchConstraints, builtInKinds);
   if (kinds.length === 0) return [];
-  const { typeCheckFor } = await import("../../api-machinery/cel/type-check.ts");
-  const { policyVariables } = await import("../../api-machinery/cel/request-expressions.ts");
+  const { typeCheckFor } = await import("#api-machinery/cel/type-check.ts");
+  const { policyVariables } = await import("#api-machinery/cel/request-expressions.ts");
   const checks = kinds.map((kind) => typeCheckFor(kind, policyVariables));
   const expressions = validations.flatMap(({ expression, messageExpression = "" }, index) => [
     { fieldRef: `spec.validations[${index}].expression`, text: expression },

@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from "vitest";
-import { TestApi } from "../../../test/support/apiserver/test-api.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 const claims = "/api/v1/namespaces/default/persistentvolumeclaims";
 let fleet: TestApi;

@@ -1,9 +1,9 @@
 /** Lets a claim request more storage only if its class allows volume expansion. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { isClaim } from "../../api/kinds/kind-guards.ts";
-import { storageBytes } from "../../api/rules/volumes/matching-volume.ts";
-import { storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isClaim } from "#api/kinds/kind-guards.ts";
+import { storageBytes } from "#api/rules/volumes/matching-volume.ts";
+import { storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
 import { forKind } from "./admission.ts";
 import { readStorageClasses } from "./read-storage-classes.ts";
 

@@ -1,9 +1,9 @@
 /** The default PriorityClass, kept in memory because every new pod that names no class needs it. */
-import { isPriorityClass } from "../../api/kinds/kind-guards.ts";
-import { type PriorityClass, priorityClassResource } from "../../api/kinds/scheduling/priority-class.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { Logger } from "../../lib/logger.ts";
-import { type StoreKey, revision as toRevision } from "../../store/types.ts";
+import { isPriorityClass } from "#api/kinds/kind-guards.ts";
+import { type PriorityClass, priorityClassResource } from "#api/kinds/scheduling/priority-class.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Logger } from "#lib/logger.ts";
+import { type StoreKey, revision as toRevision } from "#store/types.ts";
 import { FollowedIndex, type Index } from "../storage/followed-index.ts";
 import { collectionPrefix } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";

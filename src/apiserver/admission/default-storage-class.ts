@@ -1,7 +1,7 @@
 /** Gives a claim that names no class of storage the fleet's default one. */
-import { isClaim } from "../../api/kinds/kind-guards.ts";
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
-import { isDefaultStorageClass } from "../../api/kinds/storage/storage-class.ts";
+import { isClaim } from "#api/kinds/kind-guards.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { isDefaultStorageClass } from "#api/kinds/storage/storage-class.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { MutatingStep } from "./admission.ts";
 import { readStorageClasses } from "./read-storage-classes.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { TestApi } from "../../../test/support/apiserver/test-api.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 const containers = [{ name: "main", image: "hello:1" }];
 const away = (taint: string, tolerationSeconds?: number) => ({

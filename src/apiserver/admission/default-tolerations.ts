@@ -1,4 +1,4 @@
-import { withBoardTolerations } from "../../api/rules/scheduling/board-taints.ts";
+import { withBoardTolerations } from "#api/rules/scheduling/board-taints.ts";
 import { forNewPods, type MutatingStep } from "./admission.ts";
 
 export const defaultTolerations: MutatingStep = forNewPods((_context, _request, pod) => ({

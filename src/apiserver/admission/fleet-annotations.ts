@@ -1,9 +1,9 @@
 /** Keeps users from writing the pod annotations that only the fleet may set, because boards trust them. */
-import { isPod } from "../../api/kinds/kind-guards.ts";
-import { mirrorAnnotation, staticPodAnnotation } from "../../api/kinds/mirror-pod.ts";
-import { runtimeHandlerAnnotation } from "../../api/kinds/node/runtime-class.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
+import { isPod } from "#api/kinds/kind-guards.ts";
+import { mirrorAnnotation, staticPodAnnotation } from "#api/kinds/mirror-pod.ts";
+import { runtimeHandlerAnnotation } from "#api/kinds/node/runtime-class.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
 import type { MutatingStep, ObjectAdmissionRequest } from "./admission.ts";
 import { hasRight } from "./has-right.ts";
 

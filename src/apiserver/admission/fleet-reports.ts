@@ -1,7 +1,7 @@
 /** Keeps users from writing the annotations in which the fleet reports on their objects, because people and alerts believe them. */
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { isWithinNamespace } from "../../api/within-namespace.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { isWithinNamespace } from "#api/within-namespace.ts";
 import type { MutatingStep } from "./admission.ts";
 
 /** The groups of pods, claims and workloads. */

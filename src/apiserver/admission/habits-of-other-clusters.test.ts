@@ -1,8 +1,8 @@
 /** What `kubectl` is told about names that other clusters have built in. */
 import { beforeEach, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { aRule } from "../../../test/support/capabilities/ingress/contract/ingresses.ts";
-import { apiPlugins } from "../../daemon/lists/api-plugins.ts";
+import { apiPlugins } from "#daemon/lists/api-plugins.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
 import { ensureBootstrapObjects } from "../bootstrap-objects.ts";
 
 let server: TestApi;

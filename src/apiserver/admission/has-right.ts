@@ -1,5 +1,5 @@
 /** Lets an admission step check that the requesting user has an additional permission. */
-import { isWithinNamespace } from "../../api/within-namespace.ts";
+import { isWithinNamespace } from "#api/within-namespace.ts";
 import type { ResourceAttributes } from "../authorization/request-attributes.ts";
 import type { AdmissionContext, AdmissionRequest } from "./admission.ts";
 

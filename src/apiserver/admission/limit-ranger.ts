@@ -1,9 +1,9 @@
 /** LimitRanges: default requests and limits of containers, and bounds for single objects. */
-import { ApiError } from "../../api/api-error.ts";
-import { isClaim, isLimitRange, isPod } from "../../api/kinds/kind-guards.ts";
-import { type LimitRange, limitRangeResource } from "../../api/kinds/limit-range.ts";
-import { claimLimitViolations, podLimitViolations } from "../../api/rules/quota/limit-bounds.ts";
-import { withLimitDefaults } from "../../api/rules/quota/limit-defaults.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isClaim, isLimitRange, isPod } from "#api/kinds/kind-guards.ts";
+import { type LimitRange, limitRangeResource } from "#api/kinds/limit-range.ts";
+import { claimLimitViolations, podLimitViolations } from "#api/rules/quota/limit-bounds.ts";
+import { withLimitDefaults } from "#api/rules/quota/limit-defaults.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { readCollection } from "../storage/object-store.ts";
 import {

@@ -1,6 +1,6 @@
 /** Protects the system namespaces from deletion, and keeps a deleted namespace until it is empty. */
-import { ApiError } from "../../api/api-error.ts";
-import { isNamespace } from "../../api/kinds/kind-guards.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isNamespace } from "#api/kinds/kind-guards.ts";
 import type { MutatingStep, ValidatingStep } from "./admission.ts";
 
 const keptNamespaces = new Set(["default", "kube-system", "kube-public", "kube-node-lease"]);

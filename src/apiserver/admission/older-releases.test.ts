@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { voterOnlyRecord } from "../../api/rules/voter-only.ts";
+import { voterOnlyRecord } from "#api/rules/voter-only.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 const deployments = "/apis/apps/v1/namespaces/default/deployments";
 const policies = "/apis/bramble.io/v1/rolloutpolicies";

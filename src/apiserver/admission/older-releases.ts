@@ -1,18 +1,18 @@
 /** In a fleet with mixed releases, refuses objects that an older voter would mishandle, and warns of older boards. */
 
-import { ApiError } from "../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import {
   type FeatureName,
   firstReleases,
   programLacks,
   programOf,
   type ReportedProgram,
-} from "../../api/declared-features.ts";
-import { isNode } from "../../api/kinds/kind-guards.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { Member } from "../../replication/ports.ts";
-import type { StoreReader } from "../../store/types.ts";
+} from "#api/declared-features.ts";
+import { isNode } from "#api/kinds/kind-guards.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Member } from "#replication/ports.ts";
+import type { StoreReader } from "#store/types.ts";
 import { readVoterOnly } from "../joining/read-voter-only.ts";
 import { decodeObject } from "../storage/object-codec.ts";
 import { objectKey } from "../storage/object-key.ts";

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 
 const prefix = "pod-security.kubernetes.io/";
 const pods = "/api/v1/namespaces/farm/pods";

@@ -2,26 +2,26 @@
  * Pod Security levels by namespace label. Pods that violate the `enforce` level are refused. Violations of `warn`
  * return a warning, also for workloads that would create such pods; violations of `audit` go to the audit log.
  */
-import { ApiError } from "../../api/api-error.ts";
-import { isNamespace, isPod } from "../../api/kinds/kind-guards.ts";
-import { namespaceResource } from "../../api/kinds/namespace.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { podTemplateSpecSchema } from "../../api/kinds/pod-template.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import type { CheckedPod } from "../../api/rules/pod-security/check.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isNamespace, isPod } from "#api/kinds/kind-guards.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import type { CheckedPod } from "#api/rules/pod-security/check.ts";
 import {
   type PodSecurityPolicy,
   podSecurityViolations,
   policyText,
   violationsText,
-} from "../../api/rules/pod-security/evaluate.ts";
+} from "#api/rules/pod-security/evaluate.ts";
 import {
   type PodSecurityMode,
   readPodSecurityPolicy,
   validatePodSecurityLabels,
-} from "../../api/rules/pod-security/namespace-policies.ts";
-import { sameJson } from "../../lib/same-json.ts";
+} from "#api/rules/pod-security/namespace-policies.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { readCollection } from "../storage/object-store.ts";
 import type { AdmissionContext, Submitted, ValidatingStep } from "./admission.ts";

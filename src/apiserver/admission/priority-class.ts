@@ -1,7 +1,7 @@
 /** PriorityClasses: sets a pod's priority from its class, or from the default class. */
-import { ApiError } from "../../api/api-error.ts";
-import { isPriorityClass } from "../../api/kinds/kind-guards.ts";
-import { type PriorityClass, priorityClassResource } from "../../api/kinds/scheduling/priority-class.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isPriorityClass } from "#api/kinds/kind-guards.ts";
+import { type PriorityClass, priorityClassResource } from "#api/kinds/scheduling/priority-class.ts";
 import { objectKey } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { forKind, forNewPods, type MutatingStep } from "./admission.ts";

@@ -3,11 +3,11 @@
  * for each new kind, annotation or field that users write (docs/design/releases-side-by-side.md).
  */
 
-import type { FeatureName } from "../../api/declared-features.ts";
-import type { PodSpec } from "../../api/kinds/pod-spec.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { type AnyResource, isOfKind } from "../../api/resource.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { FeatureName } from "#api/declared-features.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { type AnyResource, isOfKind } from "#api/resource.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 export interface Feature {
   /** A plural noun that messages use as their subject. */

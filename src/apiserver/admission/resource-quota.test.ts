@@ -1,15 +1,15 @@
 import { randomUUID } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import { SharedInformers } from "../../client/shared-informers.ts";
-import { resourceQuotaController } from "../../controllers/resource-quota/reconcile.ts";
-import { runControllers } from "../../controllers/start-controllers.ts";
-import { apiPlugins } from "../../daemon/lists/api-plugins.ts";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { resourceQuotaController } from "#controllers/resource-quota/reconcile.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { apiPlugins } from "#daemon/lists/api-plugins.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { createApiServer } from "../api-server.ts";
 
 const namespace = "/api/v1/namespaces/default";

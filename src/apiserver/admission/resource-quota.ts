@@ -4,14 +4,14 @@
  * same time cannot exceed it.
  */
 
-import { ApiError } from "../../api/api-error.ts";
-import { isPod, isQuota } from "../../api/kinds/kind-guards.ts";
-import { resourceQuotaResource } from "../../api/kinds/resource-quota.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { chargeQuota } from "../../api/rules/quota/charge.ts";
-import { countedKinds } from "../../api/rules/quota/tally.ts";
-import { replacedPodParameter } from "../../api/rules/successor-wait.ts";
-import type { Compare, Mutation } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isPod, isQuota } from "#api/kinds/kind-guards.ts";
+import { resourceQuotaResource } from "#api/kinds/resource-quota.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { chargeQuota } from "#api/rules/quota/charge.ts";
+import { countedKinds } from "#api/rules/quota/tally.ts";
+import { replacedPodParameter } from "#api/rules/successor-wait.ts";
+import type { Compare, Mutation } from "#store/types.ts";
 import { encodeObject } from "../storage/object-codec.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { readCollection } from "../storage/object-store.ts";

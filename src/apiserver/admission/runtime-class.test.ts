@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { runtimeHandlerAnnotation } from "../../api/kinds/node/runtime-class.ts";
+import { runtimeHandlerAnnotation } from "#api/kinds/node/runtime-class.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 const pods = "/api/v1/namespaces/default/pods";
 const pod = (spec: object = {}, annotations: object = {}) => ({

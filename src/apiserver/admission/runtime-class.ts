@@ -1,10 +1,10 @@
 /** RuntimeClasses: sets the container runtime of a pod, the overhead, and the nodes that have the runtime. */
-import { ApiError } from "../../api/api-error.ts";
-import { isRuntimeClass } from "../../api/kinds/kind-guards.ts";
-import { runtimeClassResource, runtimeHandlerAnnotation } from "../../api/kinds/node/runtime-class.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { ownValue } from "../../lib/own-value.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isRuntimeClass } from "#api/kinds/kind-guards.ts";
+import { runtimeClassResource, runtimeHandlerAnnotation } from "#api/kinds/node/runtime-class.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { forNewPods, type MutatingStep } from "./admission.ts";
 

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { type Loose, TestApi } from "../../../test/support/apiserver/test-api.ts";
+import { type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
 
 const pods = "/api/v1/namespaces/default/pods";
 const pod = (spec: object = {}) => ({

@@ -1,17 +1,17 @@
 /** ServiceAccounts of pods: each pod gets an account, its image pull secrets, and a token unless it declines one. */
 
 import { hash } from "node:crypto";
-import { ApiError } from "../../api/api-error.ts";
-import type { Container } from "../../api/kinds/container.ts";
-import { isNamespace, isServiceAccount } from "../../api/kinds/kind-guards.ts";
-import { isMirrorPod } from "../../api/kinds/mirror-pod.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { type ServiceAccount, serviceAccountResource } from "../../api/kinds/service-account.ts";
-import type { Volume } from "../../api/kinds/volume.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { rootCaName } from "../../api/root-ca-name.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
-import { revision } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Container } from "#api/kinds/container.ts";
+import { isNamespace, isServiceAccount } from "#api/kinds/kind-guards.ts";
+import { isMirrorPod } from "#api/kinds/mirror-pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { type ServiceAccount, serviceAccountResource } from "#api/kinds/service-account.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { rootCaName } from "#api/root-ca-name.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { revision } from "#store/types.ts";
 import { encodeObject } from "../storage/object-codec.ts";
 import { objectKey } from "../storage/object-key.ts";
 import {

@@ -1,11 +1,11 @@
 /** Keeps a Service from taking traffic that is meant for another namespace, a board or another machine. */
-import { ApiError } from "../../api/api-error.ts";
-import { isNode, isService } from "../../api/kinds/kind-guards.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { type Service, serviceResource } from "../../api/kinds/service.ts";
-import { findFixedLanAddress } from "../../api/services/fixed-addresses.ts";
-import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
-import { servicePortKeys } from "../../api/services/service-port-keys.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isNode, isService } from "#api/kinds/kind-guards.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import { findFixedLanAddress } from "#api/services/fixed-addresses.ts";
+import { ingressPortsAnnotation } from "#api/services/ingress-ports.ts";
+import { servicePortKeys } from "#api/services/service-port-keys.ts";
 import { type ObjectStore, readCollection } from "../storage/object-store.ts";
 import { type AdmissionContext, forKind, type Submitted } from "./admission.ts";
 import { hasRight } from "./has-right.ts";

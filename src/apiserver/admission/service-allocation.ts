@@ -7,14 +7,14 @@
  * the Services were read. If several voters choose the same free number, one write succeeds and the others choose
  * again. Claim keys are empty and never deleted; numbers share a few of them, so that there are never many.
  */
-import { ApiError } from "../../api/api-error.ts";
-import { isService } from "../../api/kinds/kind-guards.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { Numbers } from "../../api/rules/service-allocation/held-numbers.ts";
-import { withFamilies } from "../../api/rules/service-allocation/ip-families.ts";
-import { type Allocation, planAllocation } from "../../api/rules/service-allocation/plan.ts";
-import { type Compare, revision, type StoreKey } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isService } from "#api/kinds/kind-guards.ts";
+import type { Service } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Numbers } from "#api/rules/service-allocation/held-numbers.ts";
+import { withFamilies } from "#api/rules/service-allocation/ip-families.ts";
+import { type Allocation, planAllocation } from "#api/rules/service-allocation/plan.ts";
+import { type Compare, revision, type StoreKey } from "#store/types.ts";
 import { isReadyForRemoval } from "../verbs/deletion.ts";
 import { type AdmissionContext, noSideWrites, type ObjectAdmissionRequest, type SideWrites } from "./admission.ts";
 import type { ServiceHoldingsAtRevision } from "./service-holdings.ts";

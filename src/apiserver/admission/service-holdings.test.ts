@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { SingleVoterStore } from "../../../test/support/single-voter-store.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { type RangeRequest, SlowWatcherError, type StoreReader } from "../../store/types.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { type RangeRequest, SlowWatcherError, type StoreReader } from "#store/types.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { SingleVoterStore } from "#test/support/single-voter-store.ts";
 import { createObjectStore } from "../storage/object-store.ts";
 import { ServiceHoldings } from "./service-holdings.ts";
 

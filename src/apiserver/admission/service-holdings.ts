@@ -1,10 +1,10 @@
 /** The addresses and ports that stored Services have, followed in memory. They are not stored anywhere else. */
-import { isService } from "../../api/kinds/kind-guards.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { HeldNumbers, type NumbersInUse } from "../../api/rules/service-allocation/held-numbers.ts";
-import type { Logger } from "../../lib/logger.ts";
-import { type Revision, type StoreKey, revision as toRevision } from "../../store/types.ts";
+import { isService } from "#api/kinds/kind-guards.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { HeldNumbers, type NumbersInUse } from "#api/rules/service-allocation/held-numbers.ts";
+import type { Logger } from "#lib/logger.ts";
+import { type Revision, type StoreKey, revision as toRevision } from "#store/types.ts";
 import { FollowedIndex, type Index } from "../storage/followed-index.ts";
 import { collectionPrefix } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";

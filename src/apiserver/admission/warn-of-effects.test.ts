@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { TestApi } from "../../../test/support/apiserver/test-api.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 const pods = "/api/v1/namespaces/default/pods";
 const sets = "/apis/apps/v1/namespaces/default/daemonsets";

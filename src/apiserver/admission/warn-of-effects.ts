@@ -2,8 +2,8 @@
  * Warns of fields that have no effect: all such fields of a new object, or those that an update adds. This step runs
  * early, so that it does not warn of fields that the server adds.
  */
-import { effectWarnings } from "../../api/effects/effect-warnings.ts";
-import type { ContainerWarnings } from "../../api/effects/pod-warnings.ts";
+import { effectWarnings } from "#api/effects/effect-warnings.ts";
+import type { ContainerWarnings } from "#api/effects/pod-warnings.ts";
 import type { MutatingStep } from "./admission.ts";
 
 export function warnOfIgnoredFields(added: readonly ContainerWarnings[]): MutatingStep {

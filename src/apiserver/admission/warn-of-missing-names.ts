@@ -1,14 +1,14 @@
 /** Warns when a new object names a StorageClass or node label that other clusters have but this fleet lacks. */
 
-import { missingNodeLabels } from "../../api/effects/other-clusters.ts";
-import { isClaim, isVolume } from "../../api/kinds/kind-guards.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
-import type { PodSpec } from "../../api/kinds/pod-spec.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { missingStorageClassMessage, storageClassNamed } from "../../api/rules/volumes/storage-class-name.ts";
+import { missingNodeLabels } from "#api/effects/other-clusters.ts";
+import { isClaim, isVolume } from "#api/kinds/kind-guards.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { missingStorageClassMessage, storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { readCollection } from "../storage/object-store.ts";
 import type { MutatingStep } from "./admission.ts";

@@ -1,9 +1,9 @@
 /** Warns of removals that are under way: boards that cannot hear of them, and objects that are applied in vain. */
-import { isPod } from "../../api/kinds/kind-guards.ts";
-import { namespaceResource } from "../../api/kinds/namespace.ts";
-import { type Node, nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { describeUnheardBoards, listBoardsOfPods, listUnheardBoards } from "../../api/rules/unheard-boards.ts";
+import { isPod } from "#api/kinds/kind-guards.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { describeUnheardBoards, listBoardsOfPods, listUnheardBoards } from "#api/rules/unheard-boards.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { type ObjectStore, readCollection } from "../storage/object-store.ts";
 import type { MutatingStep, ValidatingStep } from "./admission.ts";

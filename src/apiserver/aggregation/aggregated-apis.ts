@@ -1,8 +1,8 @@
 /** Finds the APIServices that point to an extension API server, by reading this voter's local store. */
 
-import type { KindTable } from "../../api/kind-table.ts";
-import { type ApiService, apiServiceResource } from "../../api/kinds/apiregistration/api-service.ts";
-import { isApiService } from "../../api/kinds/kind-guards.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import { type ApiService, apiServiceResource } from "#api/kinds/apiregistration/api-service.ts";
+import { isApiService } from "#api/kinds/kind-guards.ts";
 import { collectionPrefix, objectKey } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 

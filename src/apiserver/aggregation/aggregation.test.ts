@@ -5,10 +5,10 @@ import { request as httpsRequest } from "node:https";
 import { TLSSocket } from "node:tls";
 import { afterAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
-import { selfSigned, TestExtension } from "../../../test/support/apiserver/extensions/test-extension.ts";
-import { administrator, type Loose } from "../../../test/support/apiserver/test-api.ts";
-import { TestHttps } from "../../../test/support/apiserver/test-https.ts";
-import { MetricRegistry } from "../../lib/metrics.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
+import { selfSigned, TestExtension } from "#test/support/apiserver/extensions/test-extension.ts";
+import { administrator, type Loose } from "#test/support/apiserver/test-api.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 
 const seen: IncomingMessage[] = [];
 const kinds = {

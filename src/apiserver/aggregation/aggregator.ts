@@ -2,11 +2,11 @@
 import type { ClientRequest, IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
 import { z } from "zod";
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiReply, ApiRequest, ApiWatchEvent, Identity } from "../../api/exchange.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { readJsonLines } from "../../protocol/json-lines.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply, ApiRequest, ApiWatchEvent, Identity } from "#api/exchange.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { messageOf } from "#lib/errors.ts";
+import { readJsonLines } from "#protocol/json-lines.ts";
 import { type Extension, ExtensionError } from "../extensions/extension.ts";
 import { awaitResponse, type Extensions } from "../extensions/extensions.ts";
 import { failureText } from "../extensions/failure-text.ts";

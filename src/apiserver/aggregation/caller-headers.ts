@@ -3,7 +3,7 @@
  * matches the ConfigMap `kube-system/extension-apiserver-authentication`.
  */
 import type { OutgoingHttpHeaders } from "node:http";
-import type { Identity } from "../../api/exchange.ts";
+import type { Identity } from "#api/exchange.ts";
 
 export function callerHeaders({ user, groups, uid, extra = {} }: Identity): OutgoingHttpHeaders {
   return {

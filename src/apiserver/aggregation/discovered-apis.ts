@@ -1,7 +1,7 @@
 /** The kinds and the OpenAPI documents of aggregated APIs, as this voter last read them. */
-import { apiResourceListSchema, type ListedResource } from "../../api/meta/api-resource-list.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { apiResourceListSchema, type ListedResource } from "#api/meta/api-resource-list.ts";
+import type { Clock } from "#lib/clock.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { compressDocument, type KeptDocument } from "../http/kept-document.ts";
 import type { AggregatedApi } from "./aggregated-apis.ts";
 import type { Aggregator } from "./aggregator.ts";

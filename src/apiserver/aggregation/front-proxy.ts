@@ -1,7 +1,7 @@
 /** This voter's client certificate for extensions. It is created on first use and kept in memory. */
-import type { Clock } from "../../lib/clock.ts";
-import { type FleetDate, msBetween } from "../../lib/dates.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type FleetDate, msBetween } from "#lib/dates.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import type { Extension } from "../extensions/extension.ts";
 
 export type FrontProxyPair = NonNullable<Extension["client"]>;

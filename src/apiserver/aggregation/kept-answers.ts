@@ -2,8 +2,8 @@
  * Caches the responses of extensions to one query, and refreshes them in the background on use. A slow or failed
  * extension only delays callers until its first response, and only briefly.
  */
-import { isConditionTrue } from "../../api/meta/condition.ts";
-import type { Clock } from "../../lib/clock.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { AggregatedApi } from "./aggregated-apis.ts";
 
 export interface KeptAnswersOptions<Answer> {

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { buildOpenApiDocument } from "../../api-machinery/openapi/build-document.ts";
-import { writeOpenApiV3 } from "../../api-machinery/openapi/build-v3.ts";
+import { buildOpenApiDocument } from "#api-machinery/openapi/build-document.ts";
+import { writeOpenApiV3 } from "#api-machinery/openapi/build-v3.ts";
 import { mergeOpenApi } from "./merge-openapi.ts";
 
 const fieldValidation = { name: "fieldValidation", in: "query", type: "string", uniqueItems: true };

@@ -1,7 +1,7 @@
 /** Adds the paths and definitions of extensions to the fleet's OpenAPI document. */
 import { z } from "zod";
-import type { OpenApiDocument } from "../../api-machinery/openapi/build-document.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { OpenApiDocument } from "#api-machinery/openapi/build-document.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 const objects = z.record(z.string(), z.looseObject({}));
 const documentSchema = z.object({ paths: objects, definitions: objects.default({}), parameters: objects.default({}) });

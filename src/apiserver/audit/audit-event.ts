@@ -1,6 +1,6 @@
 /** The audit log's entry for one request, in Kubernetes' format (audit.k8s.io/v1), so that existing tools read it. */
-import type { Identity } from "../../api/exchange.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
+import type { Identity } from "#api/exchange.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
 import type { Decision } from "../authorization/authorizer.ts";
 import type { RequestAttributes, ResourceAttributes } from "../authorization/request-attributes.ts";
 

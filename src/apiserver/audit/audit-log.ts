@@ -1,9 +1,9 @@
 /** Logs the requests of clients over HTTPS. Requests of the fleet's own components are not logged. */
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import type { Identity } from "../../api/exchange.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
+import type { Identity } from "#api/exchange.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
 import type { Decision } from "../authorization/authorizer.ts";
 import type { RequestAttributes } from "../authorization/request-attributes.ts";
 import { type AuditFacts, type AuditLevel, auditEvent } from "./audit-event.ts";

@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { request as httpsRequest } from "node:https";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
-import type { Loose } from "../../../test/support/apiserver/test-api.ts";
-import { TestHttps } from "../../../test/support/apiserver/test-https.ts";
-import { MetricRegistry } from "../../lib/metrics.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 import type { AuditLevel } from "./audit-event.ts";
 
 const home = "/api/v1/namespaces/default";

@@ -1,8 +1,8 @@
 /** Authenticates a request by its client certificate, else by its bearer token; without either it is anonymous. */
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
-import { ApiError } from "../../api/api-error.ts";
-import type { Identity } from "../../api/exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Identity } from "#api/exchange.ts";
 import { findExpiryNotice } from "./certificate-expiry.ts";
 import { anonymous } from "./well-known-groups.ts";
 

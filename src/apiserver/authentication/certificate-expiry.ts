@@ -1,8 +1,8 @@
 /** Tells clients that their certificate has expired, or soon will. kubectl prints both texts, and renews nothing. */
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import { formatDay } from "../../lib/format-day.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
+import { formatDay } from "#lib/format-day.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { isBoardSocket } from "../joining/removed-boards.ts";
 import { isAdministrator, subjectOf } from "./certificate-records.ts";
 

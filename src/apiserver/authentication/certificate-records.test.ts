@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
-import { TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { fleetDate } from "../../lib/dates.ts";
-import { createFleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { createFleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 import { publicKeySha256 } from "../joining/board-record.ts";
 import { readCertificateState, recordCertificate, revokeCertificates, subjectOf } from "./certificate-records.ts";
 

@@ -8,13 +8,13 @@
  */
 import { X509Certificate } from "node:crypto";
 import { z } from "zod";
-import { ApiError } from "../../api/api-error.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { sameJson } from "../../lib/same-json.ts";
-import { type CertificateList, revocationSchema } from "../../protocol/certificates-exchange.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
-import { type Mutation, revision, type StoreKey, type StoreReader } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { type CertificateList, revocationSchema } from "#protocol/certificates-exchange.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
+import { type Mutation, revision, type StoreKey, type StoreReader } from "#store/types.ts";
 import { publicKeySha256 } from "../joining/board-record.ts";
 import { removedBoardKey } from "../joining/removed-boards.ts";
 

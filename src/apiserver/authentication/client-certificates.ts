@@ -1,11 +1,11 @@
 /** Decides which client certificates this voter accepts, and records users' certificates on first use. */
 import { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
-import type { Clock } from "../../lib/clock.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Member, ReplicatedStore } from "../../replication/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Member, ReplicatedStore } from "#replication/ports.ts";
 import { publicKeySha256 } from "../joining/board-record.ts";
 import { isBoardSocket, type RemovedBoards, readPeerCertificate } from "../joining/removed-boards.ts";
 import { followPrefix } from "../storage/follow-prefix.ts";

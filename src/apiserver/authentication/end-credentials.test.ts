@@ -1,9 +1,9 @@
 import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
-import { TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { fleetDate } from "../../lib/dates.ts";
-import { createFleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
-import { accessGrants, buildGrant } from "../../protocol/access/account-grants.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { createFleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import { accessGrants, buildGrant } from "#protocol/access/account-grants.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 import { recordCertificate } from "./certificate-records.ts";
 import { endCredentials } from "./end-credentials.ts";
 

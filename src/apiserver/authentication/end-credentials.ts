@@ -1,16 +1,16 @@
 /** Ends the credentials of a state that is being restored, because it lacks the revocations that came after it was saved. */
 
 import { randomUUID } from "node:crypto";
-import { accountTokenType, accountUidAnnotation } from "../../api/account-token.ts";
-import { tokenSecretType as joinTokenType } from "../../api/board-token.ts";
-import { type Secret, secretResource } from "../../api/kinds/secret.ts";
-import { serviceAccountResource } from "../../api/kinds/service-account.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { Resource } from "../../api/resource.ts";
-import { tokenReplacedAnnotation } from "../../api/token-replaced.ts";
-import { accessGrants, telemetryGrants } from "../../protocol/access/account-grants.ts";
-import { dashboardAccount, deviceSecretType, linkSecretType } from "../../protocol/dashboard-sign-in.ts";
-import type { Mutation, StoreReader } from "../../store/types.ts";
+import { accountTokenType, accountUidAnnotation } from "#api/account-token.ts";
+import { tokenSecretType as joinTokenType } from "#api/board-token.ts";
+import { type Secret, secretResource } from "#api/kinds/secret.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { tokenReplacedAnnotation } from "#api/token-replaced.ts";
+import { accessGrants, telemetryGrants } from "#protocol/access/account-grants.ts";
+import { dashboardAccount, deviceSecretType, linkSecretType } from "#protocol/dashboard-sign-in.ts";
+import type { Mutation, StoreReader } from "#store/types.ts";
 import type { EncryptionKey } from "../encryption/keyring.ts";
 import { openStoredSecrets } from "../encryption/stored-secrets.ts";
 import { decodeObject, encodeObject } from "../storage/object-codec.ts";

@@ -1,8 +1,8 @@
 /** Impersonation (`kubectl --as`): reads the headers, and names the right that each part needs. */
 import type { IncomingMessage } from "node:http";
-import { ApiError } from "../../api/api-error.ts";
-import type { Identity } from "../../api/exchange.ts";
-import { percentDecode } from "../../lib/percent-decode.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Identity } from "#api/exchange.ts";
+import { percentDecode } from "#lib/percent-decode.ts";
 import type { Authorizer } from "../authorization/authorizer.ts";
 import { forbiddenError } from "../authorization/forbidden.ts";
 import type { ResourceAttributes } from "../authorization/request-attributes.ts";

@@ -1,9 +1,9 @@
 /** Renews an administrator's certificate for the same key. The current certificate is the credential, even if expired. */
 import { X509Certificate } from "node:crypto";
-import { ApiError } from "../../api/api-error.ts";
-import { formatDay } from "../../lib/format-day.ts";
-import { replaceKubeconfigAdvice } from "../../protocol/certificates-exchange.ts";
-import type { RenewAnswer } from "../../protocol/operations-exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import { formatDay } from "#lib/format-day.ts";
+import { replaceKubeconfigAdvice } from "#protocol/certificates-exchange.ts";
+import type { RenewAnswer } from "#protocol/operations-exchange.ts";
 import { publicKeySha256 } from "../joining/board-record.ts";
 import type { JoinServiceOptions } from "../joining/join-service.ts";
 import { removedBoardKey, revokedReason } from "../joining/removed-boards.ts";

@@ -1,25 +1,25 @@
 /** Serves TokenRequests: issues a ServiceAccount token, optionally bound to a Pod, a Secret or a Node. */
 import { randomUUID } from "node:crypto";
-import { ApiError } from "../../api/api-error.ts";
-import type { Identity } from "../../api/exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Identity } from "#api/exchange.ts";
 import {
   type TokenRequest,
   tokenRequestSchema,
   validateTokenRequest,
-} from "../../api/kinds/authentication/token-request.ts";
-import { isPod } from "../../api/kinds/kind-guards.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { secretResource } from "../../api/kinds/secret.ts";
-import { serviceAccountResource } from "../../api/kinds/service-account.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { parseBody } from "../../api/parse-object.ts";
-import type { Resource } from "../../api/resource.ts";
-import { causesText } from "../../api/validation/cause.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
+} from "#api/kinds/authentication/token-request.ts";
+import { isPod } from "#api/kinds/kind-guards.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { parseBody } from "#api/parse-object.ts";
+import type { Resource } from "#api/resource.ts";
+import { causesText } from "#api/validation/cause.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
 import { objectKey } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ServiceAccountTokens } from "./service-account-tokens.ts";

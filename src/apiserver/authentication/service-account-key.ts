@@ -1,9 +1,9 @@
 /** The key that signs ServiceAccount tokens. It is kept in the store, so that all voters use the same key. */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from "node:crypto";
 import { calculateJwkThumbprint, exportJWK, type JWK } from "jose";
-import { ApiError } from "../../api/api-error.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
-import { revision } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
+import { revision } from "#store/types.ts";
 
 /** The store key of the signing key. It is outside `/registry/`, so no API request can reach it. */
 export const serviceAccountKeyKey = "/bramble/service-account-key";

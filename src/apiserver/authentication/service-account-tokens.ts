@@ -1,8 +1,8 @@
 /** Issues and verifies ServiceAccount tokens on every voter, even without a leader. */
-import type { Identity } from "../../api/exchange.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { NoLeaderError } from "../../replication/ports.ts";
+import type { Identity } from "#api/exchange.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { NoLeaderError } from "#replication/ports.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { DeadlineError } from "../storage/with-deadline.ts";
 import type { ServiceAccountKeys } from "./service-account-key.ts";

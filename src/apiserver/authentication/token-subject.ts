@@ -1,12 +1,12 @@
 /** Checks that a token's ServiceAccount and bound object still exist; without them, the token is invalid. */
-import type { Identity } from "../../api/exchange.ts";
-import { isPod } from "../../api/kinds/kind-guards.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { secretResource } from "../../api/kinds/secret.ts";
-import { serviceAccountResource } from "../../api/kinds/service-account.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import type { Resource } from "../../api/resource.ts";
+import type { Identity } from "#api/exchange.ts";
+import { isPod } from "#api/kinds/kind-guards.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { Resource } from "#api/resource.ts";
 import { objectKey } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ObjectClaim, TokenClaims } from "./token-claims.ts";

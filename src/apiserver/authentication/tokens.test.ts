@@ -1,7 +1,7 @@
 import { createPublicKey, verify, type webcrypto } from "node:crypto";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
-import type { Loose } from "../../../test/support/apiserver/test-api.ts";
-import { TestHttps } from "../../../test/support/apiserver/test-https.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 import { issuer } from "./token-claims.ts";
 
 const server = await TestHttps.open();

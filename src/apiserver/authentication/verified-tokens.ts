@@ -3,8 +3,8 @@
  * token again and again.
  */
 import { createHash } from "node:crypto";
-import { forgetOldest } from "../../lib/forget-oldest.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
+import { forgetOldest } from "#lib/forget-oldest.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import type { ServiceAccountKey } from "./service-account-key.ts";
 import { isExpired, readSignedToken } from "./sign-token.ts";
 import type { TokenClaims } from "./token-claims.ts";

@@ -1,5 +1,5 @@
 /** Users and groups that Kubernetes gives a meaning of their own. */
-import type { Identity } from "../../api/exchange.ts";
+import type { Identity } from "#api/exchange.ts";
 
 export const authenticatedGroup = "system:authenticated";
 export const unauthenticatedGroup = "system:unauthenticated";

@@ -1,6 +1,6 @@
 /** An in-process client with only the rights of a ServiceAccount. Other in-process clients skip authorization. */
-import type { ApiTransport, Identity } from "../../api/exchange.ts";
-import { decodePath } from "../../api/resource-path.ts";
+import type { ApiTransport, Identity } from "#api/exchange.ts";
+import { decodePath } from "#api/resource-path.ts";
 import type { ApiServer } from "../api-server.ts";
 import {
   authenticatedGroup,

@@ -1,5 +1,5 @@
 /** The interface of authorizers, which decide whether a request is allowed. */
-import type { Identity } from "../../api/exchange.ts";
+import type { Identity } from "#api/exchange.ts";
 import type { RequestAttributes } from "./request-attributes.ts";
 
 export type Decision =

@@ -1,8 +1,8 @@
 /** Puts authentication, authorization and the audit log together. */
 
-import type { Clock } from "../../lib/clock.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
 import { AuditLog, type AuditOptions } from "../audit/audit-log.ts";
 import type { TokenReader } from "../authentication/authenticate.ts";
 import { ProviderTokens } from "../authentication/oidc/provider-tokens.ts";

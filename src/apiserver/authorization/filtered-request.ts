@@ -1,5 +1,5 @@
 /** Lets a plugin's route ask for the rights of its reader. */
-import type { Identity } from "../../api/exchange.ts";
+import type { Identity } from "#api/exchange.ts";
 import type { FilteredRequest, ListedResource } from "../api-plugin.ts";
 import type { Authorizer } from "./authorizer.ts";
 import { forbiddenError } from "./forbidden.ts";

@@ -1,6 +1,6 @@
 /** Refusals of requests without the needed right, in Kubernetes' words. */
-import { ApiError } from "../../api/api-error.ts";
-import type { Identity } from "../../api/exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Identity } from "#api/exchange.ts";
 import type { RequestAttributes } from "./request-attributes.ts";
 
 /** Builds a 403 error such as `pods is forbidden: User "jane" cannot list resource "pods" in API group ""…`. */

@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type HttpsReply, TestHttps } from "../../../test/support/apiserver/test-https.ts";
-import { loadX509, signingAlgorithm } from "../../platform/pki/x509.ts";
-import { joinPath } from "../../protocol/join-exchange.ts";
+import { loadX509, signingAlgorithm } from "#platform/pki/x509.ts";
+import { joinPath } from "#protocol/join-exchange.ts";
+import { type HttpsReply, TestHttps } from "#test/support/apiserver/test-https.ts";
 
 const server = await TestHttps.open();
 afterAll(() => server.server.close());

@@ -1,9 +1,9 @@
 /** Ends watches, shells and other long requests whose token was revoked, or whose user has lost the right to them. */
 import type { Writable } from "node:stream";
-import type { Clock } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { StoreReader } from "../../store/types.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { StoreReader } from "#store/types.ts";
 
 const checkEveryMs = 2_000;
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { ApiRequest } from "../../api/exchange.ts";
+import type { ApiRequest } from "#api/exchange.ts";
 import { attributesOf } from "./request-attributes.ts";
 
 it.each<[ApiRequest["method"], string, object]>([

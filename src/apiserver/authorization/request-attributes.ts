@@ -1,6 +1,6 @@
 /** The attributes of a request that rules refer to: verb, resource, namespace and name, or path. */
-import type { ApiRequest } from "../../api/exchange.ts";
-import { parseFieldSelector } from "../../api/selectors/field-selector.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { parseFieldSelector } from "#api/selectors/field-selector.ts";
 import { parseGoBoolean } from "../routing/query-options.ts";
 import { parseRoute, type ResourcePath } from "../routing/route.ts";
 

@@ -1,6 +1,6 @@
 /** Rules in CEL of custom kinds, as clients of the API meet them. */
 import { expect, it } from "vitest";
-import { TestApi } from "../../../test/support/apiserver/test-api.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 const fleet = await TestApi.open();
 const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";

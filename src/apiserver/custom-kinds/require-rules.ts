@@ -1,22 +1,22 @@
 /** Validates CEL expressions, and checks custom resources against their CEL rules. Loads CEL only when needed. */
-import { ApiError } from "../../api/api-error.ts";
-import { hasReadableRules, hasRules, parseStructuralSchema } from "../../api/custom/structural-schema.ts";
-import type { MutatingAdmissionPolicy } from "../../api/kinds/admissionregistration/mutating-admission-policy.ts";
-import type { ValidatingAdmissionPolicy } from "../../api/kinds/admissionregistration/validating-admission-policy.ts";
-import type { AnyWebhook } from "../../api/kinds/admissionregistration/webhook.ts";
-import type { CustomResourceDefinition } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
+import { ApiError } from "#api/api-error.ts";
+import { hasReadableRules, hasRules, parseStructuralSchema } from "#api/custom/structural-schema.ts";
+import type { MutatingAdmissionPolicy } from "#api/kinds/admissionregistration/mutating-admission-policy.ts";
+import type { ValidatingAdmissionPolicy } from "#api/kinds/admissionregistration/validating-admission-policy.ts";
+import type { AnyWebhook } from "#api/kinds/admissionregistration/webhook.ts";
+import type { CustomResourceDefinition } from "#api/kinds/apiextensions/custom-resource-definition.ts";
 import {
   isDefinition,
   isMutatingConfiguration,
   isMutatingPolicy,
   isValidatingConfiguration,
   isValidatingPolicy,
-} from "../../api/kinds/kind-guards.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { withReportedFields } from "../../api/reported-fields.ts";
-import { type Cause, invalid } from "../../api/validation/cause.ts";
-import type { ResultType } from "../../api-machinery/cel/expression.ts";
-import { sameJson } from "../../lib/same-json.ts";
+} from "#api/kinds/kind-guards.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { withReportedFields } from "#api/reported-fields.ts";
+import { type Cause, invalid } from "#api/validation/cause.ts";
+import type { ResultType } from "#api-machinery/cel/expression.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { VerbRequest } from "../verbs/verb-context.ts";
 
 /** Validates an object's CEL expressions, and checks it against its kind's CEL rules. Throws `ApiError` (422). */
@@ -44,7 +44,7 @@ export async function checkCelRules(
     if (causes.length > 0) throw ApiError.invalid(resource, object.metadata.name, causes);
   }
   if (resource.rules === undefined) return;
-  const { checkRules } = await import("../../api-machinery/cel/object-rules.ts");
+  const { checkRules } = await import("#api-machinery/cel/object-rules.ts");
   const { causes, warnings } = checkRules(resource.rules, object, before);
   for (const warning of warnings) warn(warning);
   if (causes.length > 0) throw ApiError.invalid(resource, object.metadata.name, causes);
@@ -64,7 +64,7 @@ async function validateDefinitionRules(
     const at = `spec.versions[${index}].schema.openAPIV3Schema`;
     if (!hasReadableRules(schema?.openAPIV3Schema))
       causes.push(invalid(at, "…", "x-kubernetes-validations must be a list of rules, each with its text in `rule`"));
-    const { validateRules } = await import("../../api-machinery/cel/object-rules.ts");
+    const { validateRules } = await import("#api-machinery/cel/object-rules.ts");
     causes.push(...validateRules(structure, at));
   }
   return causes;
@@ -72,8 +72,8 @@ async function validateDefinitionRules(
 
 async function validateMatchConditions(webhooks: readonly Pick<AnyWebhook, "matchConditions">[]): Promise<Cause[]> {
   if (webhooks.every(({ matchConditions = [] }) => matchConditions.length === 0)) return [];
-  const { requestVariables } = await import("../../api-machinery/cel/request-expressions.ts");
-  const { expressionFault } = await import("../../api-machinery/cel/expression.ts");
+  const { requestVariables } = await import("#api-machinery/cel/request-expressions.ts");
+  const { expressionFault } = await import("#api-machinery/cel/expression.ts");
   return webhooks.flatMap(({ matchConditions = [] }, at) =>
     matchConditions.flatMap(({ expression }, index) => {
       const fault = expressionFault(expression, requestVariables, "bool");
@@ -113,8 +113,8 @@ async function validateMutationExpressions({ spec }: MutatingAdmissionPolicy): P
 type Check = (text: string | undefined, result: ResultType, path: string) => Cause[];
 
 async function loadExpressionChecker(): Promise<Check> {
-  const { policyVariables } = await import("../../api-machinery/cel/request-expressions.ts");
-  const { expressionFault } = await import("../../api-machinery/cel/expression.ts");
+  const { policyVariables } = await import("#api-machinery/cel/request-expressions.ts");
+  const { expressionFault } = await import("#api-machinery/cel/expression.ts");
   return (text, result, path) => {
     const fault = text === undefined ? undefined : expressionFault(text, policyVariables, result);
     return fault === undefined ? [] : [invalid(`spec.${path}`, text, fault)];

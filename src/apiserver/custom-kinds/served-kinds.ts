@@ -4,12 +4,12 @@
  * The definition of a custom kind is read from this voter's store for each request, so that nothing has to be kept in
  * step. The `Resource` made from one version of a definition is cached.
  */
-import { servedResources } from "../../api/custom/custom-resources.ts";
-import type { KindTable } from "../../api/kind-table.ts";
-import { customResourceDefinitionResource } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
-import { isDefinition } from "../../api/kinds/kind-guards.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import type { KeyValue, Revision, StoreKey } from "../../store/types.ts";
+import { servedResources } from "#api/custom/custom-resources.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import { customResourceDefinitionResource } from "#api/kinds/apiextensions/custom-resource-definition.ts";
+import { isDefinition } from "#api/kinds/kind-guards.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { KeyValue, Revision, StoreKey } from "#store/types.ts";
 import type { ResourcePath } from "../routing/route.ts";
 import { collectionPrefix, objectKey } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";

@@ -1,17 +1,17 @@
 /** Exchanges the code of a sign-in link for the token that `bramble dashboard` stored with it. Creates no token. */
 import { createHash } from "node:crypto";
-import { ApiError } from "../../api/api-error.ts";
-import { secretSchema } from "../../api/kinds/secret.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
+import { ApiError } from "#api/api-error.ts";
+import { secretSchema } from "#api/kinds/secret.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
 import {
   dashboardNamespace,
   expiresAnnotation,
   linkSecretName,
   linkSecretType,
   redeemRequestSchema,
-} from "../../protocol/dashboard-sign-in.ts";
+} from "#protocol/dashboard-sign-in.ts";
 import type { ApiServer } from "../api-server.ts";
 
 const self = { user: "system:apiserver", groups: ["system:masters"] };

@@ -3,7 +3,7 @@
  * read any.
  */
 import type { IncomingHttpHeaders } from "node:http";
-import { ApiError } from "../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import { apiReply, type HttpReply } from "../http/send-reply.ts";
 import type { AssetEncoding, DashboardAssets } from "./dashboard-assets.ts";
 

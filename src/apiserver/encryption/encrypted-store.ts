@@ -2,8 +2,8 @@
  * The replicated store with its confidential values encrypted. They are encrypted once, before they are proposed, so
  * that every voter applies the same text: logs, state, snapshots and messages between voters hold ciphertext alone.
  */
-import { OperationalError } from "../../lib/errors.ts";
-import type { Leadership, Member, NoMajorityError, ReplicatedStore, VoterId } from "../../replication/ports.ts";
+import { OperationalError } from "#lib/errors.ts";
+import type { Leadership, Member, NoMajorityError, ReplicatedStore, VoterId } from "#replication/ports.ts";
 import type {
   KeyValue,
   Mutation,
@@ -14,7 +14,7 @@ import type {
   TxnResult,
   WatchBatch,
   WatchRequest,
-} from "../../store/types.ts";
+} from "#store/types.ts";
 import type { EncryptionKey, Keyring } from "./keyring.ts";
 import { readPrimaryKeyId } from "./primary-key.ts";
 import { decryptValue, encryptValue } from "./value-cipher.ts";

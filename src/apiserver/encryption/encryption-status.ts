@@ -1,7 +1,7 @@
 /** The state of encryption: whether all secrets use the current key, and which voters have that key. */
-import type { EncryptionStatus } from "../../protocol/operations-exchange.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
-import type { StoreKey } from "../../store/types.ts";
+import type { EncryptionStatus } from "#protocol/operations-exchange.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
+import type { StoreKey } from "#store/types.ts";
 import { confidentialPrefixes } from "./encrypted-store.ts";
 import { holderKey, nextKey, readPrimaryKeyId } from "./primary-key.ts";
 import { keyIdOf } from "./value-cipher.ts";

@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { SingleVoterStore } from "../../../test/support/single-voter-store.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import type { VoterId } from "../../replication/ports.ts";
+import { silentLogger } from "#lib/logger.ts";
+import type { VoterId } from "#replication/ports.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { SingleVoterStore } from "#test/support/single-voter-store.ts";
 import { EncryptedStore } from "./encrypted-store.ts";
 import { encryptionStatus } from "./encryption-status.ts";
 import { followKeys } from "./follow-keys.ts";

@@ -2,11 +2,11 @@
  * A voter's part in a key rotation: it saves the next key in its own file, and confirms that in the store. A voter
  * without the fleet's current key exits.
  */
-import { type Clock, delay } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
-import type { StoreReader } from "../../store/types.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { ReplicatedStore, VoterId } from "#replication/ports.ts";
+import type { StoreReader } from "#store/types.ts";
 import { confidentialPrefixes } from "./encrypted-store.ts";
 import { type Keyring, parseEncryptionKey } from "./keyring.ts";
 import { encryptionPrefix, holderKey, nextKey, primaryKey, readPrimaryKeyId } from "./primary-key.ts";

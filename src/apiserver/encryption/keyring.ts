@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { z } from "zod";
-import { TerminalError } from "../../lib/errors.ts";
+import { TerminalError } from "#lib/errors.ts";
 
 const keyBytes = 32;
 const idShape = /^[0-9a-f]{8}$/;

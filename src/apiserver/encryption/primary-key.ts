@@ -1,7 +1,7 @@
 /** The fleet's current and next encryption key, recorded in the store so that all voters agree. */
 import { z } from "zod";
-import type { ReplicatedStore } from "../../replication/ports.ts";
-import { revision, type StoreKey, type StoreReader } from "../../store/types.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
+import { revision, type StoreKey, type StoreReader } from "#store/types.ts";
 import type { Keyring } from "./keyring.ts";
 
 export const encryptionPrefix = "/bramble/encryption/";

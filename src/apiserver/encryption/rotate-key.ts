@@ -4,11 +4,11 @@
  * point and run again. The old key stays in the voters' files until the next rotation, because history may still need
  * it.
  */
-import { ApiError } from "../../api/api-error.ts";
-import { type Clock, delay } from "../../lib/clock.ts";
-import type { Rotation } from "../../protocol/operations-exchange.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
-import type { StoreKey, TxnResult } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import type { Rotation } from "#protocol/operations-exchange.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
+import type { StoreKey, TxnResult } from "#store/types.ts";
 import { confidentialPrefixes } from "./encrypted-store.ts";
 import { type EncryptionKey, type Keyring, newEncryptionKey, parseEncryptionKey } from "./keyring.ts";
 import { holderKey, nextKey, primaryKey, primaryText, readPrimaryKeyId } from "./primary-key.ts";

@@ -1,6 +1,6 @@
 /** Reads and writes the Secrets of a state that no API server has opened yet. */
-import type { Secret } from "../../api/kinds/secret.ts";
-import type { KeyValue, Mutation, StoreReader } from "../../store/types.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import type { KeyValue, Mutation, StoreReader } from "#store/types.ts";
 import { decodeObject, encodeObject } from "../storage/object-codec.ts";
 import type { EncryptionKey } from "./keyring.ts";
 import { readPrimaryKeyId } from "./primary-key.ts";

@@ -1,8 +1,8 @@
 /** Encrypts values with AES-256-GCM, as `encrypted:v1:<key id>:<base64 of nonce, tag and ciphertext>`. */
 
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
-import { OperationalError } from "../../lib/errors.ts";
-import { resetKeepingData } from "../../lib/reset-advice.ts";
+import { OperationalError } from "#lib/errors.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
 import type { EncryptionKey, Keyring } from "./keyring.ts";
 
 const algorithm = "aes-256-gcm";

@@ -1,8 +1,8 @@
 /** The form in which voters send events to each other, and the rule for which of two versions is newer. */
 import { z } from "zod";
-import { type Event, eventResource } from "../../api/kinds/event.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import type { StoreKey } from "../../store/types.ts";
+import { type Event, eventResource } from "#api/kinds/event.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { StoreKey } from "#store/types.ts";
 import { splitStoredLines } from "../storage/object-codec.ts";
 import { collectionPrefix, objectKey } from "../storage/object-key.ts";
 

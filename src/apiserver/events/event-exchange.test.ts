@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { eventResource } from "../../api/kinds/event.ts";
-import { seededRandom } from "../../lib/random.ts";
-import type { Leadership, Member, VoterChannel, VoterId } from "../../replication/ports.ts";
-import { revision, type StoreKey } from "../../store/types.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { seededRandom } from "#lib/random.ts";
+import type { Leadership, Member, VoterChannel, VoterId } from "#replication/ports.ts";
+import { revision, type StoreKey } from "#store/types.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { encodeObject, splitStoredLines } from "../storage/object-codec.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { EventExchange } from "./event-exchange.ts";

@@ -2,13 +2,13 @@
  * Replicates events among voters, without guarantee: each change is sent to the others at once, and a voter that finds
  * a leader again compares its events with theirs. Without changes nothing is sent.
  */
-import { unreachable } from "../../lib/assert.ts";
-import { backoffMs } from "../../lib/backoff.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { fnv1a } from "../../lib/fnv.ts";
-import type { Random } from "../../lib/random.ts";
-import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";
-import type { StoreKey } from "../../store/types.ts";
+import { unreachable } from "#lib/assert.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import type { Clock } from "#lib/clock.ts";
+import { fnv1a } from "#lib/fnv.ts";
+import type { Random } from "#lib/random.ts";
+import type { ReplicatedStore, VoterId, VoterTransport } from "#replication/ports.ts";
+import type { StoreKey } from "#store/types.ts";
 import { decodeEventMessage, type EventMessage, encodeEventMessage, splitIntoMessages } from "./event-message.ts";
 import type { EventStore } from "./event-store.ts";
 

@@ -1,7 +1,7 @@
 /** The JSON messages about events between voters, on the `events` channel. Any of them may be lost. */
 import { z } from "zod";
-import { jsonAs } from "../../lib/parse-json.ts";
-import type { StoreKey } from "../../store/types.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { StoreKey } from "#store/types.ts";
 import { type EventCopy, eventsPrefix, parseEventCopy } from "./event-copy.ts";
 
 export type EventMessage =

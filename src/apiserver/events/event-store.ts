@@ -5,18 +5,11 @@
  * client with a revision of another voter, or of an earlier start, gets 410 Gone and lists again. An event expires an
  * hour after its last change, or earlier when there are too many.
  */
-import type { Clock } from "../../lib/clock.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
-import type { Random } from "../../lib/random.ts";
-import { StateMachine } from "../../store/state-machine.ts";
-import {
-  type Mutation,
-  revision,
-  type StoreKey,
-  type StoreReader,
-  type Txn,
-  type TxnResult,
-} from "../../store/types.ts";
+import type { Clock } from "#lib/clock.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import type { Random } from "#lib/random.ts";
+import { StateMachine } from "#store/state-machine.ts";
+import { type Mutation, revision, type StoreKey, type StoreReader, type Txn, type TxnResult } from "#store/types.ts";
 import { type EventCopy, isNewerEvent } from "./event-copy.ts";
 
 export interface EventLimits {

@@ -1,7 +1,7 @@
 import { expect, it, vi } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { type Event, eventResource } from "../../api/kinds/event.ts";
-import { ApiClient } from "../../client/api-client.ts";
+import { type Event, eventResource } from "#api/kinds/event.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 
 const events = "/api/v1/namespaces/default/events";
 const newerEvents = "/apis/events.k8s.io/v1/namespaces/default/events";

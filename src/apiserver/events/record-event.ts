@@ -2,10 +2,10 @@
  * Stores the events that Bramble's own parts and boards record. They come in large numbers and are already parsed, so
  * they take no part in routing and admission. Clients read them like any other event.
  */
-import { ApiError } from "../../api/api-error.ts";
-import type { EventOutcome } from "../../api/exchange.ts";
-import { type Event, eventResource } from "../../api/kinds/event.ts";
-import { formatTime } from "../../api/meta/time.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { EventOutcome } from "#api/exchange.ts";
+import { type Event, eventResource } from "#api/kinds/event.ts";
+import { formatTime } from "#api/meta/time.ts";
 import { decodeObject, encodeObject } from "../storage/object-codec.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { findNamespace } from "../storage/object-store.ts";

@@ -3,7 +3,7 @@
  * concurrent calls, further calls are refused at once, and nothing queues.
  */
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from "node:http";
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { type Extension, ExtensionError, type ExtensionPlace, extensionBaseUrl } from "./extension.ts";
 import { failureText } from "./failure-text.ts";

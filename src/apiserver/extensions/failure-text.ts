@@ -1,5 +1,5 @@
 /** Failed connections in the words of Go's network packages, which people know from Kubernetes and search for. */
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 
 const connectFailures: Readonly<Record<string, string>> = {
   ECONNREFUSED: "connection refused",

@@ -1,7 +1,7 @@
 /** Chooses the endpoint of a Service for the next request, from this voter's local store. */
-import { endpointsResource } from "../../api/kinds/endpoints.ts";
-import { isEndpoints, isService } from "../../api/kinds/kind-guards.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
+import { endpointsResource } from "#api/kinds/endpoints.ts";
+import { isEndpoints, isService } from "#api/kinds/kind-guards.ts";
+import { serviceResource } from "#api/kinds/service.ts";
 import { objectKey } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { chooseAddress, findPort } from "../streams/proxy/service-backend.ts";

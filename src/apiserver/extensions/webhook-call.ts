@@ -1,5 +1,5 @@
 /** Posts a review to a webhook, as its `clientConfig` says, and returns the text of the answer. */
-import type { WebhookClientConfig } from "../../api/kinds/admissionregistration/webhook-client-config.ts";
+import type { WebhookClientConfig } from "#api/kinds/admissionregistration/webhook-client-config.ts";
 import { type Extension, ExtensionError } from "./extension.ts";
 import type { Extensions } from "./extensions.ts";
 

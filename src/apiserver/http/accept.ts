@@ -1,5 +1,5 @@
 /** Negotiates the form of an answer (RFC 9110 §12.5.1, without weights). */
-import { memoizeByText } from "../../lib/memoize-by-text.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
 
 export type ResponseForm =
   | { readonly form: "plain" }

@@ -1,7 +1,7 @@
 import { gunzipSync } from "node:zlib";
 import { afterAll, describe, expect, it } from "vitest";
-import type { Loose } from "../../../test/support/apiserver/test-api.ts";
-import { TestHttps } from "../../../test/support/apiserver/test-https.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 
 const server = await TestHttps.open();
 afterAll(() => server.server.close());

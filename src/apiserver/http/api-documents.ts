@@ -1,6 +1,6 @@
 /** Serves aggregated discovery and OpenAPI documents. */
 import type { IncomingHttpHeaders } from "node:http";
-import type { AnyResource } from "../../api/resource.ts";
+import type { AnyResource } from "#api/resource.ts";
 import type { DiscoveredApi, DiscoveredApis } from "../aggregation/discovered-apis.ts";
 import { OpenApiDocuments, type PrebuiltOpenApi } from "../openapi/openapi-documents.ts";
 import { openApiReply } from "../openapi/openapi-reply.ts";

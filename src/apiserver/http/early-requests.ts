@@ -3,7 +3,7 @@
  * a TLS handshake. All others get 503 at once, so that their clients can turn to another voter.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { ApiError } from "../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import { apiReply, sendReply } from "./send-reply.ts";
 
 const waitMsMax = 2_000;

@@ -8,7 +8,7 @@
 import { X509Certificate } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { isIP } from "node:net";
-import { ApiError } from "../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import type { HttpReply } from "./send-reply.ts";
 import { renderUnknownNamePage } from "./unknown-name-page.ts";
 

@@ -2,7 +2,7 @@
 import { STATUS_CODES } from "node:http";
 import type { Server } from "node:https";
 import type { Duplex } from "node:stream";
-import { ApiError } from "../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 
 /** The same limit as in Kubernetes: `kubectl exec` puts the whole command into the URL. */
 const largeLimitBytes = 1 << 20;

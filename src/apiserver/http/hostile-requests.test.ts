@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { connect, type TLSSocket } from "node:tls";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { TestHttps } from "../../../test/support/apiserver/test-https.ts";
-import { joinPath } from "../../protocol/join-exchange.ts";
+import { joinPath } from "#protocol/join-exchange.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 
 const server = await TestHttps.open();
 afterAll(() => server.server.close());

@@ -1,9 +1,9 @@
 /** One HTTP request with its response, and the services that answer requests. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { ApiRequest } from "../../api/exchange.ts";
-import type { Clock } from "../../lib/clock.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { MetricRegistry } from "../../lib/metrics.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { MetricRegistry } from "#lib/metrics.ts";
 import type { ApiServer } from "../api-server.ts";
 import type { Dashboard } from "../dashboard/serve-dashboard.ts";
 import type { Operations } from "../operations/operations.ts";

@@ -3,16 +3,16 @@
  * that matches a request serves it.
  */
 
-import { ApiError } from "../../api/api-error.ts";
-import type { MetricRegistry } from "../../lib/metrics.ts";
-import { metricsContentType, renderMetrics } from "../../lib/render-metrics.ts";
-import { renewAdministratorPath } from "../../protocol/certificates-exchange.ts";
-import { redeemPath } from "../../protocol/dashboard-sign-in.ts";
-import { firstSignInPath } from "../../protocol/first-sign-in.ts";
-import { joinPath } from "../../protocol/join-exchange.ts";
-import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
-import { parseSharePath } from "../../protocol/namespace-share.ts";
-import { renewPath } from "../../protocol/operations-exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { MetricRegistry } from "#lib/metrics.ts";
+import { metricsContentType, renderMetrics } from "#lib/render-metrics.ts";
+import { renewAdministratorPath } from "#protocol/certificates-exchange.ts";
+import { redeemPath } from "#protocol/dashboard-sign-in.ts";
+import { firstSignInPath } from "#protocol/first-sign-in.ts";
+import { joinPath } from "#protocol/join-exchange.ts";
+import { namespaceOfLogRuns } from "#protocol/log-runs.ts";
+import { parseSharePath } from "#protocol/namespace-share.ts";
+import { renewPath } from "#protocol/operations-exchange.ts";
 import {
   type Dashboard,
   dashboardReply,

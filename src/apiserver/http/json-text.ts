@@ -3,8 +3,8 @@
  * finds fields that an object names twice, of which parsing keeps the last.
  */
 
-import type { DuplicateField } from "../../api/exchange.ts";
-import { nestingMax, tooDeepMessage } from "../../lib/nesting.ts";
+import type { DuplicateField } from "#api/exchange.ts";
+import { nestingMax, tooDeepMessage } from "#lib/nesting.ts";
 
 /** The most JSON values in a body. Each costs 25 µs and a kilobyte; the largest known CRDs have 22,000. */
 const objectValuesMax = 32_000;

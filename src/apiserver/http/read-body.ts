@@ -1,10 +1,10 @@
 /** Reads a request's body within a size limit, and parses it by content type. */
 import type { IncomingMessage } from "node:http";
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiRequest } from "../../api/exchange.ts";
-import { decodeKubernetesProtobuf, protobufContentType } from "../../api-machinery/protobuf/decode-envelope.ts";
-import { MalformedProtobufError } from "../../api-machinery/protobuf/wire-reader.ts";
-import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { decodeKubernetesProtobuf, protobufContentType } from "#api-machinery/protobuf/decode-envelope.ts";
+import { MalformedProtobufError } from "#api-machinery/protobuf/wire-reader.ts";
+import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import { parseMediaType } from "./accept.ts";
 import { MalformedTextError, parseJsonBody, patchValuesMax } from "./json-text.ts";
 import { largeBytesMin } from "./request-limits.ts";

@@ -3,7 +3,7 @@
  * resets it, and the client then loses the answer. So the rest is read and dropped first, within limits (RFC 9112 §9.6).
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { Clock } from "../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { bodyBytesMax } from "./request-limits.ts";
 import { type HttpReply, replyHeaders } from "./send-reply.ts";
 

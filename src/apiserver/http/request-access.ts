@@ -2,11 +2,11 @@
 
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiRequest, Identity } from "../../api/exchange.ts";
-import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
-import { parseSharePath } from "../../protocol/namespace-share.ts";
-import { overviewPath } from "../../protocol/telemetry/overview.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiRequest, Identity } from "#api/exchange.ts";
+import { namespaceOfLogRuns } from "#protocol/log-runs.ts";
+import { parseSharePath } from "#protocol/namespace-share.ts";
+import { overviewPath } from "#protocol/telemetry/overview.ts";
 import { authenticate, bearerToken, clientIdentity } from "../authentication/authenticate.ts";
 import { readImpersonatedUser, requireImpersonation } from "../authentication/impersonate.ts";
 import { anonymous } from "../authentication/well-known-groups.ts";

@@ -1,6 +1,6 @@
 /** Serves one HTTPS request: finds its route, applies the limits, checks access, and sends the response. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { assert } from "../../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { findExpiryNotice } from "../authentication/certificate-expiry.ts";
 import { toErrorStatus } from "../error-reply.ts";
 import { RequestMeters } from "../metrics/request-meters.ts";

@@ -1,7 +1,7 @@
 /** Limits how many requests are served at a time, and how much memory their bodies take, so that none queue in memory. */
 import type { IncomingMessage } from "node:http";
-import { ApiError } from "../../api/api-error.ts";
-import { KeyedMutex } from "../../lib/keyed-mutex.ts";
+import { ApiError } from "#api/api-error.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
 import { nextTurn } from "../next-turn.ts";
 
 const retrySeconds = 1;

@@ -1,6 +1,6 @@
 /** Decodes the path and query of a request line once, and refuses unsafe paths. */
-import { memoizeByText } from "../../lib/memoize-by-text.ts";
-import { percentDecode } from "../../lib/percent-decode.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
+import { percentDecode } from "#lib/percent-decode.ts";
 
 export interface RequestTarget {
   /** The decoded path, without a trailing slash: `/api/v1/namespaces/default/pods/web-0`. */

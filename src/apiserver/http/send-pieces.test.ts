@@ -5,8 +5,8 @@ import type { AddressInfo } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { TestHttps } from "../../../test/support/apiserver/test-https.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { WrittenJson } from "../rendering/written-json.ts";
 import { ResponseBudget, sendPieces } from "./send-pieces.ts";
 

@@ -2,8 +2,8 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import { createGzip } from "node:zlib";
-import type { Clock } from "../../lib/clock.ts";
-import { Semaphore } from "../../lib/semaphore.ts";
+import type { Clock } from "#lib/clock.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import { nextTurn } from "../next-turn.ts";
 import type { Piece, WrittenJson } from "../rendering/written-json.ts";
 import { gzipBytesMin, gzipLevel, type HttpReply, replyHeaders, sendReply, takesGzip } from "./send-reply.ts";

@@ -1,7 +1,7 @@
 /** Sends a JSON response with its length, compressed if it is large. */
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import { constants, gzip } from "node:zlib";
-import { isPlainObject } from "../../api/meta/schema.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
 import { textOfWritten } from "../storage/object-codec.ts";
 import { acceptsGzip } from "./accept.ts";
 import { waitForDrain, writeBytesMax, writeParts } from "./write-parts.ts";

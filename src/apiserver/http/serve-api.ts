@@ -1,11 +1,11 @@
 /** Serves the Kubernetes API over HTTP: reads bodies, renders answers in the requested form, and streams watches. */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiRequest, Identity } from "../../api/exchange.ts";
-import { scaleResource } from "../../api/kinds/autoscaling/scale.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { epochMs } from "../../lib/dates.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiRequest, Identity } from "#api/exchange.ts";
+import { scaleResource } from "#api/kinds/autoscaling/scale.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { epochMs } from "#lib/dates.ts";
 import type { ServedKinds } from "../custom-kinds/served-kinds.ts";
 import { type Rendering, renderBody, renderEvents } from "../rendering/render-body.ts";
 import { WrittenJson } from "../rendering/written-json.ts";

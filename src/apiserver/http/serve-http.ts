@@ -1,7 +1,7 @@
 /** Serves the API, the dashboard, the public topics and the voter's operations on one HTTPS listener. */
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import type { BoardStreams } from "../../protocol/board-stream.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import { DiscoveredApis } from "../aggregation/discovered-apis.ts";
 import type { PrebuiltOpenApi } from "../openapi/openapi-documents.ts";
 import { StreamServer } from "../streams/stream-server.ts";

@@ -1,10 +1,10 @@
 /** `/bramble/v1/…` over HTTP: renewal of certificates, and operations with answers that may be long. */
 
 import { TLSSocket } from "node:tls";
-import { ApiError } from "../../api/api-error.ts";
-import type { Identity } from "../../api/exchange.ts";
-import { renewAdministratorPath } from "../../protocol/certificates-exchange.ts";
-import { parseSharePath } from "../../protocol/namespace-share.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Identity } from "#api/exchange.ts";
+import { renewAdministratorPath } from "#protocol/certificates-exchange.ts";
+import { parseSharePath } from "#protocol/namespace-share.ts";
 import type { Operations } from "../operations/operations.ts";
 import type { HttpExchange } from "./http-exchange.ts";
 import { readBody } from "./read-body.ts";

@@ -1,9 +1,9 @@
 /** Requests that wait for a webhook or an extension, of which other requests must notice nothing. */
 import type { ServerResponse } from "node:http";
 import { afterAll, expect, it } from "vitest";
-import { selfSigned, TestExtension } from "../../../test/support/apiserver/extensions/test-extension.ts";
-import { TestHttps } from "../../../test/support/apiserver/test-https.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
+import { selfSigned, TestExtension } from "#test/support/apiserver/extensions/test-extension.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 
 const held: { readonly uid: string; readonly response: ServerResponse }[] = [];
 const lists: ServerResponse[] = [];

@@ -3,8 +3,8 @@ import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import type { ApiWatchEvent } from "../../api/exchange.ts";
+import type { ApiWatchEvent } from "#api/exchange.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { EventLines, writeWatchStream } from "./watch-stream.ts";
 
 const pod = (name: string, text = "") => ({ kind: "Pod", metadata: { name, annotations: { text } } });

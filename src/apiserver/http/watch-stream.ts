@@ -1,7 +1,7 @@
 /** Writes a watch to its client, one JSON object a line, no faster than the client reads. */
 import type { ServerResponse } from "node:http";
-import type { ApiWatchEvent } from "../../api/exchange.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { ApiWatchEvent } from "#api/exchange.ts";
+import type { Clock } from "#lib/clock.ts";
 import { drainOrDestroy, writeParts } from "./write-parts.ts";
 
 /** The cache's size limit: a few of the largest objects, or hundreds of usual ones. */

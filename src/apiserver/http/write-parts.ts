@@ -1,5 +1,5 @@
 import type { Writable } from "node:stream";
-import type { Clock } from "../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 
 /** The largest single write. Node's TLS keeps as much memory per connection as its largest write took. */
 export const writeBytesMax = 64 * 1024;

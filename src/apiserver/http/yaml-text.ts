@@ -1,7 +1,7 @@
 /** Parses YAML of untrusted clients: one document, with bounds on size, aliases and depth. */
-import type { DuplicateField } from "../../api/exchange.ts";
-import type { YamlDocument } from "../../api-machinery/yaml/yaml-document.ts";
-import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import type { DuplicateField } from "#api/exchange.ts";
+import type { YamlDocument } from "#api-machinery/yaml/yaml-document.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 import { MalformedTextError, parseJsonText } from "./json-text.ts";
 
 /** The most YAML tokens in a body, enough for a few thousand fields. Parsing is costly; larger objects can use JSON. */
@@ -19,8 +19,8 @@ export interface YamlBody {
 export async function parseYamlText(text: string): Promise<YamlBody> {
   // The package is CommonJS, so in the bundle its exports are only under `default`.
   const { default: yaml } = await import("yaml");
-  const { parseYaml } = await import("../../api-machinery/yaml/yaml-document.ts");
-  const { yamlValue } = await import("../../api-machinery/yaml/yaml-value.ts");
+  const { parseYaml } = await import("#api-machinery/yaml/yaml-document.ts");
+  const { yamlValue } = await import("#api-machinery/yaml/yaml-value.ts");
   if (
     new yaml.Lexer()
       .lex(text)

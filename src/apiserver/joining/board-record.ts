@@ -1,7 +1,7 @@
 /** Records a board's public key at `/bramble/boards/<node>`, so that a join token alone cannot take over its name. */
 import { createHash, X509Certificate } from "node:crypto";
 import { z } from "zod";
-import type { StoreKey } from "../../store/types.ts";
+import type { StoreKey } from "#store/types.ts";
 
 const boardRecordSchema = z.object({
   /** SHA-256 of the key in DER (SubjectPublicKeyInfo), in hex. */

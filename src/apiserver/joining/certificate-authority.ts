@@ -1,7 +1,7 @@
 import type { KeyObject } from "node:crypto";
-import { ApiError } from "../../api/api-error.ts";
-import { TerminalError } from "../../lib/errors.ts";
-import type { VoterId } from "../../replication/ports.ts";
+import { ApiError } from "#api/api-error.ts";
+import { TerminalError } from "#lib/errors.ts";
+import type { VoterId } from "#replication/ports.ts";
 
 /** The fleet's certificate authority, which signs the certificates of joining boards. */
 export interface CertificateAuthority {

@@ -1,7 +1,7 @@
 /** Verifies a board's certificate outside TLS, for renewal, which also accepts an expired one. */
 
 import { X509Certificate } from "node:crypto";
-import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
+import type { ReplicatedStore, VoterId } from "#replication/ports.ts";
 import { boardRecordKey, parseBoardRecord, publicKeySha256 } from "./board-record.ts";
 import { successionKey } from "./stored-succession.ts";
 

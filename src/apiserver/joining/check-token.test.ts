@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { secretResource } from "../../api/kinds/secret.ts";
-import { parseOrRefuse } from "../../api/parse-object.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
 import { checkToken, parseJoinTokenOrRefuse } from "./check-token.ts";
 
 const type = "bootstrap.kubernetes.io/token";

@@ -1,11 +1,11 @@
 /** Checks a join token: that the fleet issued it, and that it is still valid. */
 import { createHash, timingSafeEqual } from "node:crypto";
-import { ApiError } from "../../api/api-error.ts";
-import { tokenSecretName } from "../../api/board-token.ts";
-import type { Secret } from "../../api/kinds/secret.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { parseTokenCredential, type TokenCredential } from "../../lib/join-token.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import { ApiError } from "#api/api-error.ts";
+import { tokenSecretName } from "#api/board-token.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { parseTokenCredential, type TokenCredential } from "#lib/join-token.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 const tokenSecretType = "bootstrap.kubernetes.io/token";
 export const tokenNamespace = "kube-system";

@@ -1,9 +1,9 @@
 import { createHash, X509Certificate } from "node:crypto";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { TestHttps } from "../../../test/support/apiserver/test-https.ts";
-import { voterOnlyRecord } from "../../api/rules/voter-only.ts";
-import { createKeyAndCsr } from "../../platform/pki/board-key.ts";
-import { joinAnswerSchema, joinPath } from "../../protocol/join-exchange.ts";
+import { voterOnlyRecord } from "#api/rules/voter-only.ts";
+import { createKeyAndCsr } from "#platform/pki/board-key.ts";
+import { joinAnswerSchema, joinPath } from "#protocol/join-exchange.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 import { successionKey } from "./stored-succession.ts";
 
 const server = await TestHttps.open();

@@ -1,25 +1,25 @@
 /** Joins a board to the fleet: checks its token, and returns a certificate and the voters' addresses. */
-import { ApiError } from "../../api/api-error.ts";
-import { tokenSecretName } from "../../api/board-token.ts";
-import { isSecret } from "../../api/kinds/kind-guards.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { secretResource } from "../../api/kinds/secret.ts";
-import { parseBody } from "../../api/parse-object.ts";
-import { causesText } from "../../api/validation/cause.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import { TerminalError } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import { ApiError } from "#api/api-error.ts";
+import { tokenSecretName } from "#api/board-token.ts";
+import { isSecret } from "#api/kinds/kind-guards.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { parseBody } from "#api/parse-object.ts";
+import { causesText } from "#api/validation/cause.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { TerminalError } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
 import {
   type JoinAnswer,
   type JoinRequest,
   joinRequestSchema,
   type PendingAnswer,
   type SharedBroker,
-} from "../../protocol/join-exchange.ts";
-import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
-import { type Compare, revision } from "../../store/types.ts";
+} from "#protocol/join-exchange.ts";
+import type { ReplicatedStore, VoterId } from "#replication/ports.ts";
+import { type Compare, revision } from "#store/types.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { createObjectStore, type ObjectStore } from "../storage/object-store.ts";
 import { boardRecordKey, parseBoardRecord, recordOf } from "./board-record.ts";

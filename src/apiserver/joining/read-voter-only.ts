@@ -1,7 +1,7 @@
-import { configMapResource } from "../../api/kinds/config-map.ts";
-import { parseVoterOnlyRecord, type VoterOnly, voterOnlyRecordName } from "../../api/rules/voter-only.ts";
-import type { Member } from "../../replication/ports.ts";
-import type { StoreReader } from "../../store/types.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { parseVoterOnlyRecord, type VoterOnly, voterOnlyRecordName } from "#api/rules/voter-only.ts";
+import type { Member } from "#replication/ports.ts";
+import type { StoreReader } from "#store/types.ts";
 import { decodeObject } from "../storage/object-codec.ts";
 import { objectKey } from "../storage/object-key.ts";
 

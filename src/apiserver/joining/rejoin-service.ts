@@ -1,18 +1,18 @@
 /** Gives a board a new voter id, after it lost its disk or when it was invited. */
 import { X509Certificate } from "node:crypto";
-import { ApiError } from "../../api/api-error.ts";
-import { parseBody } from "../../api/parse-object.ts";
-import { causesText } from "../../api/validation/cause.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import type { JoinAnswer } from "../../protocol/join-exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import { parseBody } from "#api/parse-object.ts";
+import { causesText } from "#api/validation/cause.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import type { JoinAnswer } from "#protocol/join-exchange.ts";
 import {
   formerMembership,
   type RejoinRequest,
   rejoinRequestSchema,
   type Standing,
   standingRequestSchema,
-} from "../../protocol/operations-exchange.ts";
-import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
+} from "#protocol/operations-exchange.ts";
+import type { ReplicatedStore, VoterId } from "#replication/ports.ts";
 import { boardRecordKey, parseBoardRecord, publicKeySha256 } from "./board-record.ts";
 import { signOrRefuse } from "./certificate-authority.ts";
 import type { JoinServiceOptions } from "./join-service.ts";

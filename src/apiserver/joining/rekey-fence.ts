@@ -4,9 +4,9 @@
  * A transaction cannot compare the voters, which are in Raft's configuration. So each addition ends with a write that
  * compares the last rekey, and each rekey compares that write. Of two that overlap, the later one fails.
  */
-import { ApiError } from "../../api/api-error.ts";
-import type { Member, ReplicatedStore } from "../../replication/ports.ts";
-import { type Compare, revision, type StoreKey, type StoreReader } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Member, ReplicatedStore } from "#replication/ports.ts";
+import { type Compare, revision, type StoreKey, type StoreReader } from "#store/types.ts";
 import { successionKey } from "./stored-succession.ts";
 
 const lastAddedVoterKey: StoreKey = "/bramble/last-added-voter";

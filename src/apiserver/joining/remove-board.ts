@@ -1,12 +1,12 @@
 /** Removes a board from the fleet for good: its certificate is refused from then on, and its Node is deleted. */
 import { X509Certificate } from "node:crypto";
-import { ApiError } from "../../api/api-error.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { parseBody } from "../../api/parse-object.ts";
-import { causesText } from "../../api/validation/cause.ts";
-import { delay } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { invitationSchema } from "../../protocol/operations-exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { parseBody } from "#api/parse-object.ts";
+import { causesText } from "#api/validation/cause.ts";
+import { delay } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { invitationSchema } from "#protocol/operations-exchange.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { boardRecordKey, parseBoardRecord, publicKeySha256 } from "./board-record.ts";
 import type { JoinServiceOptions } from "./join-service.ts";

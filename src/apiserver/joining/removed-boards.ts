@@ -5,8 +5,8 @@
 
 import { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
-import { resetKeepingData } from "../../lib/reset-advice.ts";
-import type { Mutation, StoreKey, StoreReader } from "../../store/types.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
+import type { Mutation, StoreKey, StoreReader } from "#store/types.ts";
 import { type Following, followPrefix } from "../storage/follow-prefix.ts";
 import { publicKeySha256 } from "./board-record.ts";
 

@@ -1,11 +1,11 @@
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { SingleVoterStore } from "../../../test/support/single-voter-store.ts";
-import { fleetDate } from "../../lib/dates.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { createCsrForKey, createKeyAndCsr } from "../../platform/pki/board-key.ts";
-import { createFleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
-import type { VoterId } from "../../replication/ports.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { createCsrForKey, createKeyAndCsr } from "#platform/pki/board-key.ts";
+import { createFleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import type { VoterId } from "#replication/ports.ts";
+import { SingleVoterStore } from "#test/support/single-voter-store.ts";
 import { boardRecordKey, recordOf } from "./board-record.ts";
 import { verifyBoardCertificate } from "./certified-board.ts";
 import { renewCert } from "./renew-service.ts";

@@ -1,12 +1,12 @@
 /** Renews a board's certificate for the same key. The current certificate is the credential. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { parseBody } from "../../api/parse-object.ts";
-import { causesText } from "../../api/validation/cause.ts";
-import { fleetDate } from "../../lib/dates.ts";
-import { resetKeepingData } from "../../lib/reset-advice.ts";
-import { type RenewAnswer, type RenewRequest, renewRequestSchema } from "../../protocol/operations-exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { parseBody } from "#api/parse-object.ts";
+import { causesText } from "#api/validation/cause.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
+import { type RenewAnswer, type RenewRequest, renewRequestSchema } from "#protocol/operations-exchange.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { boardRecordKey, parseBoardRecord, publicKeySha256, recordOf } from "./board-record.ts";
 import { signOrRefuse } from "./certificate-authority.ts";

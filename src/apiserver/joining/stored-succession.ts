@@ -1,7 +1,7 @@
 /** The record of a fleet's rekeys. A fleet that still has its first CA has none. */
 import { X509Certificate } from "node:crypto";
-import { latestRekey, type Succession, successionSchema } from "../../protocol/rekey-exchange.ts";
-import type { StoreKey, StoreReader } from "../../store/types.ts";
+import { latestRekey, type Succession, successionSchema } from "#protocol/rekey-exchange.ts";
+import type { StoreKey, StoreReader } from "#store/types.ts";
 
 export const successionKey: StoreKey = "/bramble/succession";
 

@@ -1,4 +1,4 @@
-import type { StoreKey } from "../../store/types.ts";
+import type { StoreKey } from "#store/types.ts";
 
 /** The prefix of invitations to become a voter. It is outside the API, so only the invite command writes there. */
 export const invitationPrefix: StoreKey = "/bramble/voter-invitations/";

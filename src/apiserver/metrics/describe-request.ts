@@ -1,4 +1,4 @@
-import type { AnyResource } from "../../api/resource.ts";
+import type { AnyResource } from "#api/resource.ts";
 import { parseRoute } from "../routing/route.ts";
 
 /** Names a request for the report of a blocked voter. Others read that, so it repeats only the name of a built-in kind. */

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { openMeteredVoter } from "../../../test/support/apiserver/metered-voter.ts";
-import { TestHttps } from "../../../test/support/apiserver/test-https.ts";
-import { MetricRegistry } from "../../lib/metrics.ts";
-import { renderMetrics } from "../../lib/render-metrics.ts";
-import { registerProcessMetrics } from "../../platform/host/measurements/process-metrics.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
+import { renderMetrics } from "#lib/render-metrics.ts";
+import { registerProcessMetrics } from "#platform/host/measurements/process-metrics.ts";
+import { openMeteredVoter } from "#test/support/apiserver/metered-voter.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 
 const sample = /^([a-z_]+)(?:\{((?:[a-z_]+="(?:[^"\\\n]|\\["\\n])*",?)+)\})? (-?[0-9.e+-]+|[+-]Inf|NaN)$/;
 

@@ -1,8 +1,8 @@
 /** Counts HTTPS requests, and measures how long their answers take. */
 import type { IncomingMessage } from "node:http";
-import type { AnyResource } from "../../api/resource.ts";
-import type { Clock } from "../../lib/clock.ts";
-import type { Counter, Histogram, MetricRegistry } from "../../lib/metrics.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Counter, Histogram, MetricRegistry } from "#lib/metrics.ts";
 import { describeRequest } from "./describe-request.ts";
 
 /** The histogram's bucket bounds, in seconds. */

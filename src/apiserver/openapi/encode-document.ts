@@ -3,7 +3,7 @@
  *
  * Field numbers are those of gnostic's OpenAPIv2.proto, for what a Kubernetes document uses of it.
  */
-import type { OpenApiDocument } from "../../api-machinery/openapi/build-document.ts";
+import type { OpenApiDocument } from "#api-machinery/openapi/build-document.ts";
 import {
   any,
   bool,

@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
 import { z } from "zod";
-import { objectSchema } from "../../api/custom/object-schema.ts";
-import { defineResource } from "../../api/define-resource.ts";
-import { deploymentResource } from "../../api/kinds/apps/deployment.ts";
-import { configMapResource } from "../../api/kinds/config-map.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
+import { objectSchema } from "#api/custom/object-schema.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
 import { documentBytes, documentText, type KeptDocument } from "../http/kept-document.ts";
 import { OpenApiDocuments } from "./openapi-documents.ts";
 

@@ -2,14 +2,10 @@
  * The OpenAPI documents for one list of kinds. Those of the built-in kinds come with the program. A document to which
  * custom kinds or aggregated APIs add something is made at its first request, in pieces, and then kept compressed.
  */
-import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
-import {
-  buildOpenApiDocument,
-  type OpenApiDocument,
-  writeOpenApiV2,
-} from "../../api-machinery/openapi/build-document.ts";
-import { groupVersionPath, writeOpenApiV3 } from "../../api-machinery/openapi/build-v3.ts";
-import { memoize } from "../../lib/memoize.ts";
+import { type AnyResource, apiVersionOfResource } from "#api/resource.ts";
+import { buildOpenApiDocument, type OpenApiDocument, writeOpenApiV2 } from "#api-machinery/openapi/build-document.ts";
+import { groupVersionPath, writeOpenApiV3 } from "#api-machinery/openapi/build-v3.ts";
+import { memoize } from "#lib/memoize.ts";
 import { mergeOpenApi } from "../aggregation/merge-openapi.ts";
 import {
   compressDocument,

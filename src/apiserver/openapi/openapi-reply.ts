@@ -1,6 +1,6 @@
 /** Answers requests for OpenAPI documents. */
 import type { IncomingHttpHeaders } from "node:http";
-import { ApiError } from "../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import { acceptsType, negotiateForm } from "../http/accept.ts";
 import { documentReply } from "../http/kept-document.ts";
 import { type HttpReply, textReply } from "../http/send-reply.ts";

@@ -1,5 +1,5 @@
 /** Serves one namespace's part of fleet-wide data (its "share"), through the routes of plugins. */
-import { ApiError } from "../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import type { OperationSources, ShareRequest, ShareRoute } from "../api-plugin.ts";
 import type { RequestAttributes, Rights } from "../authorization/request-attributes.ts";
 import { nameAfterPrefix } from "../streams/plugin-stream.ts";

@@ -1,7 +1,7 @@
 /** Implements the requests under `/bramble/v1/`, such as voter management; the HTTP handling is elsewhere. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { certificatesPath, revokeCertificatesPath } from "../../protocol/certificates-exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import { certificatesPath, revokeCertificatesPath } from "#protocol/certificates-exchange.ts";
 import {
   encryptionKeysPath,
   encryptionPath,
@@ -20,9 +20,9 @@ import {
   standingPath,
   transferPath,
   votersPath,
-} from "../../protocol/operations-exchange.ts";
-import { boardListPath, type ListedBoard } from "../../protocol/telemetry/board-list.ts";
-import { encodeOverview, type Overview, overviewOfNamespace, overviewPath } from "../../protocol/telemetry/overview.ts";
+} from "#protocol/operations-exchange.ts";
+import { boardListPath, type ListedBoard } from "#protocol/telemetry/board-list.ts";
+import { encodeOverview, type Overview, overviewOfNamespace, overviewPath } from "#protocol/telemetry/overview.ts";
 import type { ApiPlugin, OperationSources, ShareRequest, ShareRoute } from "../api-plugin.ts";
 import { listCertificates, revokeCertificates } from "../authentication/certificate-records.ts";
 import type { Peer } from "../authentication/client-certificates.ts";

@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { TerminalError } from "../../lib/errors.ts";
+import { TerminalError } from "#lib/errors.ts";
 import { nextTurn } from "../next-turn.ts";
 
 const count = z.int().nonnegative();

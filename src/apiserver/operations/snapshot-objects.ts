@@ -1,7 +1,7 @@
 /** Reads API objects out of a snapshot, without a store. */
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { decodeSnapshot } from "../../store/snapshot-codec.ts";
-import { overlayValue } from "../../store/version.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { decodeSnapshot } from "#store/snapshot-codec.ts";
+import { overlayValue } from "#store/version.ts";
 import { parseKeyring } from "../encryption/keyring.ts";
 import { decryptValue } from "../encryption/value-cipher.ts";
 import { decodeObject } from "../storage/object-codec.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { whyNotRemovable } from "../../protocol/voter-removal.ts";
-import type { Member, VoterId } from "../../replication/ports.ts";
+import { whyNotRemovable } from "#protocol/voter-removal.ts";
+import type { Member, VoterId } from "#replication/ports.ts";
 
 const member = (node: string, role: Member["role"] = "voter"): Member => ({
   id: `${node}.00000001` as VoterId,

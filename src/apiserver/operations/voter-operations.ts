@@ -1,17 +1,17 @@
 /** Operations on voters: list, invite and remove them, and transfer leadership. */
 
 import type { z } from "zod";
-import { ApiError } from "../../api/api-error.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { parseBody } from "../../api/parse-object.ts";
-import { causesText } from "../../api/validation/cause.ts";
-import { type Clock, delay } from "../../lib/clock.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import { OperationalError, UsageError } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import { type FleetVoters, invitationSchema, voterReferenceSchema } from "../../protocol/operations-exchange.ts";
-import { whyNotRemovable } from "../../protocol/voter-removal.ts";
-import type { Member, ReplicatedStore, VoterId, VoterOperations } from "../../replication/ports.ts";
+import { ApiError } from "#api/api-error.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { parseBody } from "#api/parse-object.ts";
+import { causesText } from "#api/validation/cause.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { OperationalError, UsageError } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { type FleetVoters, invitationSchema, voterReferenceSchema } from "#protocol/operations-exchange.ts";
+import { whyNotRemovable } from "#protocol/voter-removal.ts";
+import type { Member, ReplicatedStore, VoterId, VoterOperations } from "#replication/ports.ts";
 import { readVoterOnly } from "../joining/read-voter-only.ts";
 import { invitationKey, invitationPrefix } from "../joining/voter-invitation.ts";
 import { objectKey } from "../storage/object-key.ts";

@@ -1,8 +1,8 @@
-import { ApiError } from "../../api/api-error.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import type { ReplicatedStore, VoterOperations } from "../../replication/ports.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import type { ReplicatedStore, VoterOperations } from "#replication/ports.ts";
 import { isLatestCa, readSuccession } from "../joining/stored-succession.ts";
 import { encodeSnapshotFile } from "./snapshot-file.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { configMapResource } from "../../api/kinds/config-map.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
 import { type IncludedObject, renderBody } from "./render-body.ts";
 
 const managedFields = [{ manager: "me", operation: "Update", apiVersion: "v1", fieldsV1: {} }];

@@ -1,10 +1,10 @@
 /** Renders an answer in the requested form: the object itself, a Table, or metadata alone. */
-import type { ApiWatchEvent } from "../../api/exchange.ts";
-import type { ApiList } from "../../api/meta/list-meta.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import type { Table, TableRow } from "../../api/meta/table.ts";
-import type { AnyResource } from "../../api/resource.ts";
+import type { ApiWatchEvent } from "#api/exchange.ts";
+import type { ApiList } from "#api/meta/list-meta.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import type { Table, TableRow } from "#api/meta/table.ts";
+import type { AnyResource } from "#api/resource.ts";
 import type { ResponseForm } from "../http/accept.ts";
 
 /** How much of the object each Table row includes. kubectl asks for `Object` when it sorts. */

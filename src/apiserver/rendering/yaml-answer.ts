@@ -5,7 +5,7 @@ const yamlBytesMax = 64 * 1024;
 
 export async function yamlOfJson(json: Uint8Array): Promise<Uint8Array> {
   if (json.length > yamlBytesMax) return json;
-  const { yamlText } = await import("../../api-machinery/yaml/yaml-text.ts");
+  const { yamlText } = await import("#api-machinery/yaml/yaml-text.ts");
   return Buffer.from(yamlText(JSON.parse(Buffer.from(json).toString())));
 }
 

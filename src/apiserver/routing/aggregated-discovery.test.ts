@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { aggregatedDiscovery } from "./aggregated-discovery.ts";
 
 const { resources } = builtInKinds;

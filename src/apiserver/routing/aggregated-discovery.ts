@@ -1,7 +1,7 @@
 /** Aggregated discovery: all groups and kinds in one document, which kubectl asks for since 1.27. */
-import type { ListedResource } from "../../api/meta/api-resource-list.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { subresourceEntry } from "../../api/subresources.ts";
+import type { ListedResource } from "#api/meta/api-resource-list.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { subresourceEntry } from "#api/subresources.ts";
 import type { DiscoveredApi } from "../aggregation/discovered-apis.ts";
 import { listedVerbs, type ServedVersion, servedGroups } from "./served-groups.ts";
 

@@ -1,7 +1,7 @@
 /** The `continue` token of a list: the position of its next part, as opaque text. */
-import { ApiError } from "../../api/api-error.ts";
-import { parseJsonOrUndefined } from "../../lib/parse-json.ts";
-import { type Revision, revision, type StoreKey } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
+import { type Revision, revision, type StoreKey } from "#store/types.ts";
 
 export interface ListPosition {
   /** Every part of the list shows the state as of this revision; 0 for a part that shows the latest. */

@@ -1,8 +1,8 @@
 /** The discovery documents that every version of kubectl reads. */
 
-import type { GroupVersion } from "../../api/kind-table.ts";
-import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
-import { type Subresource, subresourceEntry } from "../../api/subresources.ts";
+import type { GroupVersion } from "#api/kind-table.ts";
+import { type AnyResource, apiVersionOfResource } from "#api/resource.ts";
+import { type Subresource, subresourceEntry } from "#api/subresources.ts";
 import { preferredVersion } from "./old-kubectl.ts";
 import type { Route } from "./route.ts";
 import { listedVerbs, type ServedGroup, servedGroups } from "./served-groups.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { kindUnderTest } from "../../../test/support/api/kind-under-test.ts";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { kindUnderTest } from "#test/support/api/kind-under-test.ts";
 import { buildDiscovery } from "./discovery.ts";
 import { deprecationFor } from "./old-kubectl.ts";
 

@@ -1,5 +1,5 @@
 /** Exceptions for old versions of kubectl: the version that a group prefers, and the warnings of deprecated versions. */
-import type { AnyResource } from "../../api/resource.ts";
+import type { AnyResource } from "#api/resource.ts";
 import type { ServedGroup } from "./served-groups.ts";
 
 /**

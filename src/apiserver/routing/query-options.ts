@@ -1,8 +1,8 @@
 /** Query parameters as Kubernetes clients send them, checked and typed. All functions throw `ApiError`. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { notSupported } from "../../api/validation/cause.ts";
-import { type Revision, revision } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import { notSupported } from "#api/validation/cause.ts";
+import { type Revision, revision } from "#store/types.ts";
 
 export type Query = Readonly<Record<string, string>>;
 

@@ -1,5 +1,5 @@
 /** Parses a path of the Kubernetes API. Whether the resource exists is checked elsewhere. */
-import { memoizeByText } from "../../lib/memoize-by-text.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
 
 /** The parts of a path such as `/apis/apps/v1/namespaces/default/daemonsets/hello/status`. */
 export interface ResourcePath {

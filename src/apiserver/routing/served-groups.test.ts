@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { podResource } from "../../api/kinds/pod.ts";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { buildDiscovery } from "./discovery.ts";
 import { servedGroups } from "./served-groups.ts";
 

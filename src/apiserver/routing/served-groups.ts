@@ -1,7 +1,7 @@
 /** The served kinds by group and version, in the order in which clients look for them. */
-import type { AnyResource } from "../../api/resource.ts";
-import type { Verb } from "../../api/subresources.ts";
-import { memoize } from "../../lib/memoize.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { Verb } from "#api/subresources.ts";
+import { memoize } from "#lib/memoize.ts";
 
 export interface ServedVersion {
   readonly version: string;

@@ -1,6 +1,6 @@
 /** The older way to ask for a watch: `/api/v1/watch/pods` instead of `/api/v1/pods?watch=true`. Some clients still use it. */
-import type { ApiRequest } from "../../api/exchange.ts";
-import { fieldEquals } from "../../api/selectors/field-selector.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { fieldEquals } from "#api/selectors/field-selector.ts";
 import { parseRoute } from "./route.ts";
 
 interface Target {

@@ -1,9 +1,9 @@
 /** Reads an object, applies a change, and writes the result only if the object has not changed in between. */
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { sameJson } from "../../lib/same-json.ts";
-import type { Compare, Mutation, Revision, StoreKey, Txn } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { Compare, Mutation, Revision, StoreKey, Txn } from "#store/types.ts";
 import { encodeObject, writtenObject } from "./object-codec.ts";
 import { type ObjectRef, objectKey } from "./object-key.ts";
 import type { ObjectStore, StoredObject } from "./object-store.ts";

@@ -1,7 +1,7 @@
-import { type Clock, delay } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { StoreKey, StoreReader } from "../../store/types.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { StoreKey, StoreReader } from "#store/types.ts";
 
 const retryMs = 1_000;
 

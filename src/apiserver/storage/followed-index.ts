@@ -2,10 +2,10 @@
  * An index over the objects of a collection, kept in memory by a watch of this voter's store; it needs no leader. It is
  * built at the first use, and followed until the store closes.
  */
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Revision, StoreKey } from "../../store/types.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Revision, StoreKey } from "#store/types.ts";
 import type { ObjectStore } from "./object-store.ts";
 
 export interface Index {

@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { podResource } from "../../api/kinds/pod.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { type FieldSet, leafNode } from "../../api-machinery/managed-fields/field-set.ts";
-import { entryOfFields } from "../../api-machinery/managed-fields/fields-entry.ts";
-import { revision } from "../../store/types.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { type FieldSet, leafNode } from "#api-machinery/managed-fields/field-set.ts";
+import { entryOfFields } from "#api-machinery/managed-fields/fields-entry.ts";
+import { revision } from "#store/types.ts";
 import { decodeObject, encodeObject, objectText, textOfWritten, writtenObject } from "./object-codec.ts";
 
 const at = revision(7);

@@ -3,17 +3,17 @@
  * the revision of the key's last change. The second line has the position of `metadata` in the first, and the field
  * managers in short form. `objectText` makes a client's JSON from the two lines without parsing them.
  */
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { kubernetesKinds } from "../../api/resources.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { kubernetesKinds } from "#api/resources.ts";
 import {
   cachedFieldsJson,
   entryOfText,
   type ManagedFieldsEntry,
   textOfEntry,
-} from "../../api-machinery/managed-fields/fields-entry.ts";
-import { memoizeByText } from "../../lib/memoize-by-text.ts";
-import type { Revision } from "../../store/types.ts";
+} from "#api-machinery/managed-fields/fields-entry.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
+import type { Revision } from "#store/types.ts";
 
 /** Decodes a stored object without validating it, because its schema was checked when it was written. */
 export function decodeObject(value: string, revision: Revision): ApiObject {

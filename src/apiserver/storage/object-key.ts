@@ -1,6 +1,6 @@
 /** Keys of objects in the store: `/registry/<group or core>/<plural>/<namespace>/<name>`. */
-import type { AnyResource } from "../../api/resource.ts";
-import type { StoreKey } from "../../store/types.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { StoreKey } from "#store/types.ts";
 
 export interface ObjectRef {
   /** Only for a namespaced kind. */

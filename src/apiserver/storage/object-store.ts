@@ -1,11 +1,11 @@
 /** The API server's view of the replicated store: objects instead of text, and a deadline on every wait. */
-import { ApiError } from "../../api/api-error.ts";
-import { namespaceResource } from "../../api/kinds/namespace.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { OutcomeUnknownError, type ReplicatedStore } from "../../replication/ports.ts";
-import type { Revision, StoreKey, StoreReader, Txn, TxnResult } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { Clock } from "#lib/clock.ts";
+import { OutcomeUnknownError, type ReplicatedStore } from "#replication/ports.ts";
+import type { Revision, StoreKey, StoreReader, Txn, TxnResult } from "#store/types.ts";
 import { decodeObject } from "./object-codec.ts";
 import { collectionPrefix, objectKey } from "./object-key.ts";
 import { SharedJson } from "./shared-json.ts";

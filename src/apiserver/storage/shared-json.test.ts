@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { revision } from "../../store/types.ts";
+import { revision } from "#store/types.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { encodeObject } from "./object-codec.ts";
 import { SharedJson } from "./shared-json.ts";
 

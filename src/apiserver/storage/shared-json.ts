@@ -2,8 +2,8 @@
  * Objects as clients read them, in bytes that all readers share. Encoding the objects is most of what a list costs, and
  * many clients list the same objects at once, such as after a change of the leader.
  */
-import type { Clock } from "../../lib/clock.ts";
-import type { Revision, StoreKey } from "../../store/types.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Revision, StoreKey } from "#store/types.ts";
 import { objectText } from "./object-codec.ts";
 
 /** The cache's size limit, enough for over a thousand pods. */

@@ -1,5 +1,5 @@
-import type { Clock } from "../../lib/clock.ts";
-import { onAbort } from "../../lib/on-abort.ts";
+import type { Clock } from "#lib/clock.ts";
+import { onAbort } from "#lib/on-abort.ts";
 
 /** The deadline has passed. The result may still come. */
 export class DeadlineError extends Error {

@@ -1,6 +1,6 @@
 /** Turns a board's failure to open a stream into an `ApiError`. */
-import { ApiError } from "../../api/api-error.ts";
-import { type BoardStream, BoardStreamError, type StreamFailure } from "../../protocol/board-stream.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type BoardStream, BoardStreamError, type StreamFailure } from "#protocol/board-stream.ts";
 import { nextTurn } from "../next-turn.ts";
 
 const retrySeconds = 1;

@@ -1,4 +1,4 @@
-import type { BoardStream } from "../../protocol/board-stream.ts";
+import type { BoardStream } from "#protocol/board-stream.ts";
 
 /** One stream of a client's connection, independent of the protocol. */
 export interface Channel {

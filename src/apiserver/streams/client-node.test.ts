@@ -6,7 +6,7 @@ import { PassThrough, Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { Attach, Exec, KubeConfig, Log, PortForward, type V1Status } from "@kubernetes/client-node";
 import { afterAll, expect, it } from "vitest";
-import { StreamFleet } from "../../../test/support/apiserver/streams/stream-fleet.ts";
+import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
 
 const fleet = await StreamFleet.open();
 afterAll(() => fleet.close());

@@ -1,6 +1,6 @@
 /** Builds the options of a connection, such as `PodExecOptions`, for admission webhooks. */
 
-import { kubernetesKinds } from "../../api/resources.ts";
+import { kubernetesKinds } from "#api/resources.ts";
 import type { Connection } from "../api-server.ts";
 import type { StreamPlace } from "./stream-place.ts";
 

@@ -4,8 +4,8 @@ import type { IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
-import { StreamFleet } from "../../../test/support/apiserver/streams/stream-fleet.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
+import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 
 const fleet = await StreamFleet.open();
 /** To attach to. */

@@ -1,9 +1,9 @@
 /**
  * Finds the container of a pod that a stream is for. The messages are Kubernetes' own, because people search for them.
  */
-import { ApiError } from "../../api/api-error.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { ContainerStatus } from "../../api/kinds/pod-status.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { ContainerStatus } from "#api/kinds/pod-status.ts";
 
 const defaultContainerAnnotation = "kubectl.kubernetes.io/default-container";
 

@@ -1,9 +1,9 @@
 /** Reads objects for streams with the server's own rights: the client has been authorized before. */
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiReply, ApiRequest, Identity } from "../../api/exchange.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { apiVersionOfResource, type Resource } from "../../api/resource.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply, ApiRequest, Identity } from "#api/exchange.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { apiVersionOfResource, type Resource } from "#api/resource.ts";
 
 const self = { user: "system:apiserver", groups: ["system:masters"] };
 

@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { mkdir, readdir, readFile, realpath, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { Kubectl, kubectls } from "../../../test/support/apiserver/streams/run-kubectl.ts";
-import { StreamFleet } from "../../../test/support/apiserver/streams/stream-fleet.ts";
+import { Kubectl, kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
 
 const fleet = await StreamFleet.open();
 const archive = join(fleet.directory, "hostile.tar");

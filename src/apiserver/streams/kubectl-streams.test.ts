@@ -9,8 +9,8 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { finished, Kubectl, kubectls } from "../../../test/support/apiserver/streams/run-kubectl.ts";
-import { StreamFleet } from "../../../test/support/apiserver/streams/stream-fleet.ts";
+import { finished, Kubectl, kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
 
 const fleet = await StreamFleet.open();
 afterAll(() => fleet.close());

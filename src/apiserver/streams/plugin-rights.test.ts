@@ -1,7 +1,7 @@
 /** The streams that load images, copy volumes and reach boards need their rights, before any board is asked. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { StreamFleet } from "../../../test/support/apiserver/streams/stream-fleet.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
+import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 
 const fleet = await StreamFleet.open();
 afterAll(() => fleet.close());

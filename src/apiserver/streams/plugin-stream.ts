@@ -1,6 +1,6 @@
 /** The streams that a plugin serves: upgraded connections, and subresources with endless answers. */
 
-import type { AnyResource } from "../../api/resource.ts";
+import type { AnyResource } from "#api/resource.ts";
 import type { RequestAttributes, Rights } from "../authorization/request-attributes.ts";
 import type { RequestTarget } from "../http/request-target.ts";
 import type { ObjectName } from "./fleet-objects.ts";

@@ -1,5 +1,5 @@
 /** Detects that a client has gone while nothing is read from its connection. */
-import type { Clock } from "../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 
 /** The interval between probes. A closed connection is detected by the second probe at the latest. */
 const probeMs = 5000;

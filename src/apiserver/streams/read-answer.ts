@@ -1,5 +1,5 @@
 /** Sends a request to a board and reads its single text response. */
-import type { BoardStreams, StreamRequest } from "../../protocol/board-stream.ts";
+import type { BoardStreams, StreamRequest } from "#protocol/board-stream.ts";
 import { boardErrorToApi, statusError, toApiError } from "./board-refusal.ts";
 
 const answerBytesMax = 1024 * 1024;

@@ -1,5 +1,5 @@
 /** Recognizes the paths of logs, exec, attach, port forwarding and proxies. */
-import { ApiError } from "../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import type { RequestAttributes } from "../authorization/request-attributes.ts";
 
 const podStreams = ["log", "exec", "attach", "portforward"] as const;

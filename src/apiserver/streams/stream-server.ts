@@ -5,11 +5,11 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { ApiError } from "../../api/api-error.ts";
-import type { Identity } from "../../api/exchange.ts";
-import type { Clock } from "../../lib/clock.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { BoardStreams } from "../../protocol/board-stream.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Identity } from "#api/exchange.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import type { ApiServer } from "../api-server.ts";
 import type { RequestAttributes } from "../authorization/request-attributes.ts";
 import { toErrorStatus } from "../error-reply.ts";

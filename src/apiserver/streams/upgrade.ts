@@ -2,9 +2,9 @@
 
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import type { Clock } from "../../lib/clock.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { BoardStreams } from "../../protocol/board-stream.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import type { FleetObjects } from "./fleet-objects.ts";
 
 export interface Upgrade {

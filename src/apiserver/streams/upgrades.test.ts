@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type TLSSocket, connect as tlsConnect } from "node:tls";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { type ClientOptions, WebSocket } from "ws";
-import { StreamFleet } from "../../../test/support/apiserver/streams/stream-fleet.ts";
+import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
 import { SpdyFrameReader } from "./spdy/frame-reader.ts";
 import { SpdyFrameWriter } from "./spdy/frame-writer.ts";
 import { resetStatus, type SpdyFrame } from "./spdy/spdy-frame.ts";

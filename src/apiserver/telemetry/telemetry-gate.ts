@@ -1,6 +1,6 @@
 /** Authenticates and authorizes readers of the public topics with the API's tokens and roles. */
-import type { TelemetryGate } from "../../protocol/telemetry/gate.ts";
-import { rightsToSubscribe } from "../../protocol/telemetry/topic-rights.ts";
+import type { TelemetryGate } from "#protocol/telemetry/gate.ts";
+import { rightsToSubscribe } from "#protocol/telemetry/topic-rights.ts";
 import type { Access } from "../authorization/create-access.ts";
 import { listAttributes } from "../authorization/filtered-request.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { type Loose, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import type { VoterId } from "../../replication/ports.ts";
+import type { VoterId } from "#replication/ports.ts";
+import { type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
 
 it("the parts of the control plane are the leader and the voters, each with its own health", async () => {
   const test = await TestApi.open();

@@ -2,8 +2,8 @@
  * The health of the control plane as Kubernetes names its parts: the scheduler and controllers run on the leader, and
  * the voters are `etcd-0` and so on.
  */
-import type { ComponentStatus } from "../../api/kinds/component-status.ts";
-import type { Member, ReplicatedStore } from "../../replication/ports.ts";
+import type { ComponentStatus } from "#api/kinds/component-status.ts";
+import type { Member, ReplicatedStore } from "#replication/ports.ts";
 
 /** How long to wait for the leader; longer than a normal election. */
 const answerMsMax = 5_000;

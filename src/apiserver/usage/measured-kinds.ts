@@ -2,21 +2,21 @@
  * Kinds that are measured for each request: usage of nodes and pods (`metrics.k8s.io`), and the health of the control
  * plane. Nothing is stored or sent at intervals. Boards that do not answer are left out, as `kubectl top` expects.
  */
-import { ApiError } from "../../api/api-error.ts";
-import { componentStatusResource } from "../../api/kinds/component-status.ts";
-import { type NodeMetrics, nodeMetricsResource } from "../../api/kinds/metrics/node-metrics.ts";
-import type { PodMetrics } from "../../api/kinds/metrics/pod-metrics.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { isConditionTrue } from "../../api/meta/condition.ts";
-import type { ApiList } from "../../api/meta/list-meta.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
-import type { BoardStreams } from "../../protocol/board-stream.ts";
-import type { BoardUsage, Usage } from "../../protocol/board-usage.ts";
-import type { Member, ReplicatedStore } from "../../replication/ports.ts";
+import { ApiError } from "#api/api-error.ts";
+import { componentStatusResource } from "#api/kinds/component-status.ts";
+import { type NodeMetrics, nodeMetricsResource } from "#api/kinds/metrics/node-metrics.ts";
+import type { PodMetrics } from "#api/kinds/metrics/pod-metrics.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import type { ApiList } from "#api/meta/list-meta.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { type AnyResource, apiVersionOfResource } from "#api/resource.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import type { BoardUsage, Usage } from "#protocol/board-usage.ts";
+import type { Member, ReplicatedStore } from "#replication/ports.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { type ObjectStore, readCollection } from "../storage/object-store.ts";
 import { parseSelection, type Selection } from "../verbs/selection.ts";

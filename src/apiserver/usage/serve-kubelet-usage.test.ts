@@ -1,6 +1,6 @@
 import { afterAll, beforeEach, expect, it } from "vitest";
-import { StreamFleet } from "../../../test/support/apiserver/streams/stream-fleet.ts";
-import { type BoardCounters, boardUsageSchema } from "../../protocol/board-usage.ts";
+import { type BoardCounters, boardUsageSchema } from "#protocol/board-usage.ts";
+import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
 
 const fleet = await StreamFleet.open();
 const status = { capacity: { cpu: "4", memory: "1Gi" } };

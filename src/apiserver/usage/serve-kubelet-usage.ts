@@ -2,14 +2,14 @@
  * Serves a board's usage at the kubelet's paths and in its formats, for monitoring tools. Only processor and memory are
  * measured, so all other series and fields are left out.
  */
-import type { Node } from "../../api/kinds/node.ts";
-import { quantityValue } from "../../api/meta/quantity.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import type { MetricFamily, Sample } from "../../lib/metrics.ts";
-import { ownValue } from "../../lib/own-value.ts";
-import { metricsContentType, renderMetrics } from "../../lib/render-metrics.ts";
-import type { BoardStreams } from "../../protocol/board-stream.ts";
-import { type BoardCounters, boardCountersSchema } from "../../protocol/board-usage.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { MetricFamily, Sample } from "#lib/metrics.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { metricsContentType, renderMetrics } from "#lib/render-metrics.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import { type BoardCounters, boardCountersSchema } from "#protocol/board-usage.ts";
 import { apiReply, type HttpReply } from "../http/send-reply.ts";
 import { statusError } from "../streams/board-refusal.ts";
 import { queryBoard } from "../streams/read-answer.ts";

@@ -2,9 +2,9 @@
  * PUT of `EphemeralContainers`, which only kubectl 1.20 sends. That version sends only its new container, which is
  * added to the present ones.
  */
-import { isPod } from "../../api/kinds/kind-guards.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
+import { isPod } from "#api/kinds/kind-guards.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
 import { mergeEphemeralContainers } from "./merge.ts";
 import { parseSubmitted } from "./submitted-object.ts";
 import { replaceObject, updateObject } from "./update-object.ts";

@@ -1,17 +1,17 @@
 /** Server-side apply: merges the client's configuration into an object, or creates the object if it is missing. */
 
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiReply } from "../../api/exchange.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { withoutNulls } from "../../api/meta/without-nulls.ts";
-import { apiVersionOfResource } from "../../api/resource.ts";
-import { findDuplicate } from "../../api-machinery/managed-fields/divide.ts";
-import { type FieldType, fieldTypeOf } from "../../api-machinery/managed-fields/field-type.ts";
-import { fieldsOf } from "../../api-machinery/managed-fields/fields-of.ts";
-import { applyConfiguration } from "../../api-machinery/managed-fields/track-apply.ts";
-import type { JsonObject } from "../../api-machinery/patch/json-value.ts";
-import { tooDeepMessage } from "../../lib/nesting.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply } from "#api/exchange.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { withoutNulls } from "#api/meta/without-nulls.ts";
+import { apiVersionOfResource } from "#api/resource.ts";
+import { findDuplicate } from "#api-machinery/managed-fields/divide.ts";
+import { type FieldType, fieldTypeOf } from "#api-machinery/managed-fields/field-type.ts";
+import { fieldsOf } from "#api-machinery/managed-fields/fields-of.ts";
+import { applyConfiguration } from "#api-machinery/managed-fields/track-apply.ts";
+import type { JsonObject } from "#api-machinery/patch/json-value.ts";
+import { tooDeepMessage } from "#lib/nesting.ts";
 import { booleanOption } from "../routing/query-options.ts";
 import { createFromSubmitted } from "./create-object.ts";
 import { managerOf } from "./field-manager.ts";

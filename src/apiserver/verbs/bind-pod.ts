@@ -1,18 +1,18 @@
 /** POST to a pod's `binding`: assigns the pod to a board. Only the fleet can assign it to another one later. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { type Binding, bindingSchema, movedFromAnnotation } from "../../api/kinds/binding.ts";
-import { isPod } from "../../api/kinds/kind-guards.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { withPodCondition } from "../../api/kinds/pod-conditions.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import { isGated } from "../../api/kinds/scheduling-gates.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { ApiStatus } from "../../api/meta/status.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { parseBody } from "../../api/parse-object.ts";
-import { causesText } from "../../api/validation/cause.ts";
-import { pathSegment } from "../../api/validation/names.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type Binding, bindingSchema, movedFromAnnotation } from "#api/kinds/binding.ts";
+import { isPod } from "#api/kinds/kind-guards.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { withPodCondition } from "#api/kinds/pod-conditions.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { isGated } from "#api/kinds/scheduling-gates.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { ApiStatus } from "#api/meta/status.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { parseBody } from "#api/parse-object.ts";
+import { causesText } from "#api/validation/cause.ts";
+import { pathSegment } from "#api/validation/names.ts";
 import { admit } from "../admission/admit.ts";
 import { changeObject } from "../storage/change-object.ts";
 import { checkPreconditions } from "./submitted-object.ts";

@@ -1,19 +1,19 @@
 /** POST to a collection: completes, names and stores a new object, in a namespace that is not being deleted. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { validateNewWebhooks } from "../../api/kinds/admissionregistration/webhook.ts";
-import { isMutatingConfiguration, isPod, isValidatingConfiguration } from "../../api/kinds/kind-guards.ts";
-import { isMirrorPod } from "../../api/kinds/mirror-pod.ts";
-import { namespaceResource } from "../../api/kinds/namespace.ts";
-import { validateDeletionCost } from "../../api/kinds/pod-deletion-cost.ts";
-import { validateNewGates } from "../../api/kinds/scheduling-gates.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { type Cause, forbidden } from "../../api/validation/cause.ts";
-import type { FieldSet } from "../../api-machinery/managed-fields/field-set.ts";
-import type { Random } from "../../lib/random.ts";
-import { type Compare, revision } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import { validateNewWebhooks } from "#api/kinds/admissionregistration/webhook.ts";
+import { isMutatingConfiguration, isPod, isValidatingConfiguration } from "#api/kinds/kind-guards.ts";
+import { isMirrorPod } from "#api/kinds/mirror-pod.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { validateDeletionCost } from "#api/kinds/pod-deletion-cost.ts";
+import { validateNewGates } from "#api/kinds/scheduling-gates.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { type Cause, forbidden } from "#api/validation/cause.ts";
+import type { FieldSet } from "#api-machinery/managed-fields/field-set.ts";
+import type { Random } from "#lib/random.ts";
+import { type Compare, revision } from "#store/types.ts";
 import { mergeSideWrites, type SideWrites } from "../admission/admission.ts";
 import { admitUncharged, type Uncharged } from "../admission/admit.ts";
 import { createWithinQuota } from "../admission/resource-quota.ts";

@@ -1,15 +1,15 @@
 /** DELETE of one object or of a collection. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { type DeleteOptions, deleteOptionsSchema } from "../../api/meta/delete-options.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { ApiStatus } from "../../api/meta/status.ts";
-import { parseBody } from "../../api/parse-object.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { qualifiedPlural } from "../../api/resource.ts";
-import { type Cause, causesText, invalid, notSupported } from "../../api/validation/cause.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type DeleteOptions, deleteOptionsSchema } from "#api/meta/delete-options.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { ApiStatus } from "#api/meta/status.ts";
+import { parseBody } from "#api/parse-object.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { qualifiedPlural } from "#api/resource.ts";
+import { type Cause, causesText, invalid, notSupported } from "#api/validation/cause.ts";
+import { epochMs } from "#lib/dates.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import { noSideWrites, type SideWrites } from "../admission/admission.ts";
 import { admitDeletion } from "../admission/admit.ts";
 import { booleanOption, type Query } from "../routing/query-options.ts";

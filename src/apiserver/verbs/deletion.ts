@@ -1,9 +1,9 @@
 /** Plans the deletion of an object: its grace period, its finalizers, and its removal. */
-import { isNamespace, isPod } from "../../api/kinds/kind-guards.ts";
-import type { Namespace } from "../../api/kinds/namespace.ts";
-import type { DeleteOptions } from "../../api/meta/delete-options.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { formatTime } from "../../api/meta/time.ts";
+import { isNamespace, isPod } from "#api/kinds/kind-guards.ts";
+import type { Namespace } from "#api/kinds/namespace.ts";
+import type { DeleteOptions } from "#api/meta/delete-options.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { formatTime } from "#api/meta/time.ts";
 
 const podGraceSeconds = 30;
 const finishedPhases: ReadonlySet<string | undefined> = new Set(["Succeeded", "Failed"]);

@@ -1,9 +1,9 @@
 /** Decides whether a pod may be evicted, by its disruption budgets. Pure; follows Kubernetes' eviction subresource. */
-import { ApiError } from "../../api/api-error.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { type PodDisruptionBudget, podDisruptionBudgetResource } from "../../api/kinds/policy/pod-disruption-budget.ts";
-import { isConditionTrue, withCondition } from "../../api/meta/condition.ts";
-import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { type PodDisruptionBudget, podDisruptionBudgetResource } from "#api/kinds/policy/pod-disruption-budget.ts";
+import { isConditionTrue, withCondition } from "#api/meta/condition.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
 
 /** The most evictions that a budget records until its controller has seen the pods disappear. */
 const disruptedPodsMax = 2000;

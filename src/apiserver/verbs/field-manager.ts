@@ -1,9 +1,9 @@
 /** Names the field manager of a write: from the query, else the user agent, else the user. */
-import { ApiError } from "../../api/api-error.ts";
-import { apiVersionOfResource } from "../../api/resource.ts";
-import { type Cause, forbidden, invalid, required, tooLong } from "../../api/validation/cause.ts";
-import type { ManagerKey, Operation } from "../../api-machinery/managed-fields/manager.ts";
-import { memoizeByText } from "../../lib/memoize-by-text.ts";
+import { ApiError } from "#api/api-error.ts";
+import { apiVersionOfResource } from "#api/resource.ts";
+import { type Cause, forbidden, invalid, required, tooLong } from "#api/validation/cause.ts";
+import type { ManagerKey, Operation } from "#api-machinery/managed-fields/manager.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
 import { booleanOption } from "../routing/query-options.ts";
 import type { VerbRequest } from "./verb-context.ts";
 

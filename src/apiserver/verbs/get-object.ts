@@ -1,6 +1,6 @@
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { KeyValue } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { KeyValue } from "#store/types.ts";
 import { type Piece, WrittenJson } from "../rendering/written-json.ts";
 import { resourceVersionOption } from "../routing/query-options.ts";
 import { objectKey } from "../storage/object-key.ts";

@@ -2,19 +2,19 @@
  * Handles the last-applied-configuration annotation when a user changes from client-side to server-side apply. Old
  * versions of kubectl leave this to the server.
  */
-import { lastAppliedAnnotation } from "../../api/meta/last-applied-annotation.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { withoutNulls } from "../../api/meta/without-nulls.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { compareFields } from "../../api-machinery/managed-fields/compare.ts";
-import { difference, emptyFieldSet, type FieldSet, leafNode } from "../../api-machinery/managed-fields/field-set.ts";
-import { fieldTypeOf } from "../../api-machinery/managed-fields/field-type.ts";
-import { fieldsOf } from "../../api-machinery/managed-fields/fields-of.ts";
-import { fieldMap, type JsonObject } from "../../api-machinery/patch/json-value.ts";
-import { ownValue } from "../../lib/own-value.ts";
-import { parseJsonOrUndefined } from "../../lib/parse-json.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { lastAppliedAnnotation } from "#api/meta/last-applied-annotation.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { withoutNulls } from "#api/meta/without-nulls.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { compareFields } from "#api-machinery/managed-fields/compare.ts";
+import { difference, emptyFieldSet, type FieldSet, leafNode } from "#api-machinery/managed-fields/field-set.ts";
+import { fieldTypeOf } from "#api-machinery/managed-fields/field-type.ts";
+import { fieldsOf } from "#api-machinery/managed-fields/fields-of.ts";
+import { fieldMap, type JsonObject } from "#api-machinery/patch/json-value.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 /** The field manager of `kubectl apply --server-side`. */
 export const kubectlApplier = "kubectl";

@@ -1,8 +1,8 @@
 /** LIST: the objects of a collection at one revision, whole or in parts. */
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiList } from "../../api/meta/list-meta.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiList } from "#api/meta/list-meta.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { type AnyResource, apiVersionOfResource } from "#api/resource.ts";
 import {
   type KeyValue,
   type RangeRequest,
@@ -11,7 +11,7 @@ import {
   RevisionUnavailableError,
   type StoreKey,
   revision as toRevision,
-} from "../../store/types.ts";
+} from "#store/types.ts";
 import { type Piece, WrittenJson } from "../rendering/written-json.ts";
 import { encodeContinueToken, type ListPosition } from "../routing/continue-token.ts";
 import { limitOption } from "../routing/query-options.ts";

@@ -1,7 +1,7 @@
 /** The state that a list or a watch asks for, by Kubernetes' rules for query parameters. */
-import { ApiError } from "../../api/api-error.ts";
-import { type Cause, forbidden, notSupported, required } from "../../api/validation/cause.ts";
-import type { Revision, StoreKey } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type Cause, forbidden, notSupported, required } from "#api/validation/cause.ts";
+import type { Revision, StoreKey } from "#store/types.ts";
 import { decodeContinueToken, type ListPosition } from "../routing/continue-token.ts";
 import { booleanOption, limitOption, type Query, resourceVersionOption } from "../routing/query-options.ts";
 

@@ -1,15 +1,15 @@
 /** Merges a submitted object into the current one. Each path may change only its own part of the object. */
-import { ApiError } from "../../api/api-error.ts";
-import type { CertificateSigningRequest } from "../../api/kinds/certificates/certificate-signing-request.ts";
-import type { Container } from "../../api/kinds/container.ts";
-import { isNamespace, isPod, isSigningRequest } from "../../api/kinds/kind-guards.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { immutableSpec } from "../../api/kinds/validate-pod.ts";
-import { validateResize } from "../../api/kinds/validate-resize.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { type Cause, forbidden } from "../../api/validation/cause.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { CertificateSigningRequest } from "#api/kinds/certificates/certificate-signing-request.ts";
+import type { Container } from "#api/kinds/container.ts";
+import { isNamespace, isPod, isSigningRequest } from "#api/kinds/kind-guards.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { immutableSpec } from "#api/kinds/validate-pod.ts";
+import { validateResize } from "#api/kinds/validate-resize.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { type Cause, forbidden } from "#api/validation/cause.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 /** Returns the object to store for an update. Throws `ApiError` if the update changes an immutable field. */
 export type Merge = (resource: AnyResource, submitted: ApiObject, current: ApiObject) => ApiObject;

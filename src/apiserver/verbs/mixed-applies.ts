@@ -2,13 +2,13 @@
  * Lets people apply one manifest with `bramble apply` and with `kubectl apply` in turn. Each tool removes the fields that
  * have left the manifest, whichever of them set these fields. See docs/design/managed-fields.md.
  */
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { emptyFieldSet, type FieldSet, intersection, union } from "../../api-machinery/managed-fields/field-set.ts";
-import { fieldTypeOf } from "../../api-machinery/managed-fields/field-type.ts";
-import { fieldsOf } from "../../api-machinery/managed-fields/fields-of.ts";
-import { isSameManager, type Manager, type ManagerKey } from "../../api-machinery/managed-fields/manager.ts";
-import { prune } from "../../api-machinery/managed-fields/merge.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { emptyFieldSet, type FieldSet, intersection, union } from "#api-machinery/managed-fields/field-set.ts";
+import { fieldTypeOf } from "#api-machinery/managed-fields/field-type.ts";
+import { fieldsOf } from "#api-machinery/managed-fields/fields-of.ts";
+import { isSameManager, type Manager, type ManagerKey } from "#api-machinery/managed-fields/manager.ts";
+import { prune } from "#api-machinery/managed-fields/merge.ts";
 import { brambleApplier, kubectlApplier, lastAppliedField, readLastApplied } from "./last-applied.ts";
 
 /** The field manager of `kubectl apply` without `--server-side`, which sends ordinary patches. */

@@ -1,14 +1,14 @@
 /** PATCH: applies a client's changes to the current object, again at every attempt. */
 
 import type { z } from "zod";
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiReply } from "../../api/exchange.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { invalid } from "../../api/validation/cause.ts";
-import { applyJsonPatch } from "../../api-machinery/patch/json-patch.ts";
-import { applyMergePatch } from "../../api-machinery/patch/merge-patch.ts";
-import { applyStrategicMergePatch } from "../../api-machinery/patch/strategic-merge-patch.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply } from "#api/exchange.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { invalid } from "#api/validation/cause.ts";
+import { applyJsonPatch } from "#api-machinery/patch/json-patch.ts";
+import { applyMergePatch } from "#api-machinery/patch/merge-patch.ts";
+import { applyStrategicMergePatch } from "#api-machinery/patch/strategic-merge-patch.ts";
 import { applyObject } from "./apply-object.ts";
 import { applyPatchType, checkManagerOptions } from "./field-manager.ts";
 import type { Merge } from "./merge.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { configMapResource } from "../../api/kinds/config-map.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
 import { requireVersion } from "./put-rules.ts";
 
 it("lets nobody replace a custom resource without the version that he has seen", () => {

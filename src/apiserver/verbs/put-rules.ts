@@ -1,8 +1,8 @@
 /** Per-kind rules for PUT, as in Kubernetes: which kinds it creates, and which need a `resourceVersion`. */
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { type AnyResource, qualifiedPlural } from "../../api/resource.ts";
-import { invalid } from "../../api/validation/cause.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { type AnyResource, qualifiedPlural } from "#api/resource.ts";
+import { invalid } from "#api/validation/cause.ts";
 import { forbiddenError } from "../authorization/forbidden.ts";
 import type { RequestAttributes } from "../authorization/request-attributes.ts";
 import type { ObjectRequest, ServerContext } from "./verb-context.ts";

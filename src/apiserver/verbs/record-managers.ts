@@ -1,26 +1,21 @@
 /** Keeps `metadata.managedFields`: which manager has set which fields of an object that is written. */
-import type { ApiObject, ObjectMeta } from "../../api/meta/object-meta.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { compareFields, type Differences } from "../../api-machinery/managed-fields/compare.ts";
-import { conflictError } from "../../api-machinery/managed-fields/conflict.ts";
-import { encodeCreatorFields } from "../../api-machinery/managed-fields/creator-fields.ts";
-import {
-  emptyFieldSet,
-  type FieldSet,
-  pathsAlong,
-  sameFieldSet,
-} from "../../api-machinery/managed-fields/field-set.ts";
-import { type FieldType, fieldTypeOf } from "../../api-machinery/managed-fields/field-type.ts";
+import type { ApiObject, ObjectMeta } from "#api/meta/object-meta.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { compareFields, type Differences } from "#api-machinery/managed-fields/compare.ts";
+import { conflictError } from "#api-machinery/managed-fields/conflict.ts";
+import { encodeCreatorFields } from "#api-machinery/managed-fields/creator-fields.ts";
+import { emptyFieldSet, type FieldSet, pathsAlong, sameFieldSet } from "#api-machinery/managed-fields/field-set.ts";
+import { type FieldType, fieldTypeOf } from "#api-machinery/managed-fields/field-type.ts";
 import {
   isSameManager,
   type Manager,
   readManagers,
   writeCreator,
   writeManagers,
-} from "../../api-machinery/managed-fields/manager.ts";
-import { findConflicts, ownableFields, trackApply } from "../../api-machinery/managed-fields/track-apply.ts";
-import { trackUpdate } from "../../api-machinery/managed-fields/track-update.ts";
+} from "#api-machinery/managed-fields/manager.ts";
+import { findConflicts, ownableFields, trackApply } from "#api-machinery/managed-fields/track-apply.ts";
+import { trackUpdate } from "#api-machinery/managed-fields/track-update.ts";
 import { managerOf } from "./field-manager.ts";
 import { inheritManifestFields, mayOverwrite } from "./mixed-applies.ts";
 import type { ServerContext, VerbRequest } from "./verb-context.ts";

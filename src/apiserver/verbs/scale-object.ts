@@ -1,13 +1,13 @@
 /** The `scale` subresource: the current and desired number of replicas of any workload. */
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiReply } from "../../api/exchange.ts";
-import { type Scale, scaleOf, scaleSchema } from "../../api/kinds/autoscaling/scale.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { parseBody } from "../../api/parse-object.ts";
-import type { AnyResource, ScaleAccess } from "../../api/resource.ts";
-import { causesText, invalid } from "../../api/validation/cause.ts";
-import { type FieldSet, fieldNode } from "../../api-machinery/managed-fields/field-set.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply } from "#api/exchange.ts";
+import { type Scale, scaleOf, scaleSchema } from "#api/kinds/autoscaling/scale.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { parseBody } from "#api/parse-object.ts";
+import type { AnyResource, ScaleAccess } from "#api/resource.ts";
+import { causesText, invalid } from "#api/validation/cause.ts";
+import { type FieldSet, fieldNode } from "#api-machinery/managed-fields/field-set.ts";
 import { booleanOption } from "../routing/query-options.ts";
 import { applyPatchType, checkManagerOptions } from "./field-manager.ts";
 import { getObject } from "./get-object.ts";

@@ -1,10 +1,10 @@
 /** Which objects of a collection a list or a watch is about. */
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { type FieldTerm, matchesFields, parseFieldSelector } from "../../api/selectors/field-selector.ts";
-import { matchesRequirements } from "../../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { type FieldTerm, matchesFields, parseFieldSelector } from "#api/selectors/field-selector.ts";
+import { matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
 import type { Query } from "../routing/query-options.ts";
 
 export interface Selection {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { configMapResource } from "../../api/kinds/config-map.ts";
-import { utf8Length } from "../../lib/utf8-length.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { utf8Length } from "#lib/utf8-length.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 import { objectKey } from "../storage/object-key.ts";
 
 const fleet = await TestApi.open();

@@ -1,16 +1,16 @@
 /** Parses a submitted object, reports its unknown and duplicate fields, and compares it with the path and the stored one. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { findAllValidationErrors } from "../../api/further-causes.ts";
-import { validateSubmittedPod } from "../../api/kinds/validate-submitted-pod.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { parseOrRefuse } from "../../api/parse-object.ts";
-import { refusalCauses } from "../../api/refusal-causes.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import { unknownFields } from "../../api/unknown-fields.ts";
-import type { Cause } from "../../api/validation/cause.ts";
-import { causesText, notSupported } from "../../api/validation/cause.ts";
-import { withoutZeros } from "../../api-machinery/zero-values.ts";
+import { ApiError } from "#api/api-error.ts";
+import { findAllValidationErrors } from "#api/further-causes.ts";
+import { validateSubmittedPod } from "#api/kinds/validate-submitted-pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { refusalCauses } from "#api/refusal-causes.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { unknownFields } from "#api/unknown-fields.ts";
+import type { Cause } from "#api/validation/cause.ts";
+import { causesText, notSupported } from "#api/validation/cause.ts";
+import { withoutZeros } from "#api-machinery/zero-values.ts";
 import type { StoredObject } from "../storage/object-store.ts";
 import type { ObjectRequest, VerbRequest } from "./verb-context.ts";
 

@@ -1,10 +1,10 @@
 /** Updates an existing object, for PUT and PATCH. */
 
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiReply } from "../../api/exchange.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { Cause } from "../../api/validation/cause.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply } from "#api/exchange.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Cause } from "#api/validation/cause.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type Admitted, admit } from "../admission/admit.ts";
 import { checkCelRules } from "../custom-kinds/require-rules.ts";
 import { changeObject } from "../storage/change-object.ts";

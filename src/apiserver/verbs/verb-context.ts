@@ -1,8 +1,8 @@
 /** The input of every verb: the parsed request, and the server's services. */
 
-import type { ChooseBoard, DuplicateField, Identity } from "../../api/exchange.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
+import type { ChooseBoard, DuplicateField, Identity } from "#api/exchange.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
 import type { AdmissionContext, AdmissionRequest } from "../admission/admission.ts";
 import type { WebhookAnswers } from "../admission/webhooks/admission-review.ts";
 import type { ObjectWrite } from "../api-plugin.ts";

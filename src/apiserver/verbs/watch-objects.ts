@@ -1,8 +1,8 @@
 /** WATCH: streams the changes of the objects in a collection that match the client's selectors. */
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiWatchEvent } from "../../api/exchange.ts";
-import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
-import { type Revision, revision, type StoreEvent, type StoreKey } from "../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiWatchEvent } from "#api/exchange.ts";
+import { type AnyResource, apiVersionOfResource } from "#api/resource.ts";
+import { type Revision, revision, type StoreEvent, type StoreKey } from "#store/types.ts";
 import { booleanOption, countOption, resourceVersionOption } from "../routing/query-options.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { readSelected, selectedPrefix, waitForState } from "./list-objects.ts";

@@ -1,13 +1,13 @@
 /** Finds the single endpoints in which two versions of an EndpointSlice differ. */
-import { sameJson } from "../../lib/same-json.ts";
-import type { SliceObject } from "../../protocol/board-link.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import {
   addressOf,
   type EndpointPatch,
   isPatchable,
   type PatchableSlice,
   type PatchedEndpoint,
-} from "../../protocol/endpoint-patch.ts";
+} from "#protocol/endpoint-patch.ts";
 
 /** With so many ready endpoints, one more makes little difference to a board's clients. */
 const manyReadyMin = 8;

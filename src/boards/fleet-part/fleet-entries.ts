@@ -1,6 +1,6 @@
 /** The entries of the fleet part on a voter, and their digest as each board should have it. */
-import type { SliceObject } from "../../protocol/board-link.ts";
-import { arcCount, arcOf, arcStart, FleetDigest, ringPositionOf } from "../../protocol/fleet-digest.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import { arcCount, arcOf, arcStart, FleetDigest, ringPositionOf } from "#protocol/fleet-digest.ts";
 import type { Audience, BoardView } from "./board-view.ts";
 
 export interface Entry {

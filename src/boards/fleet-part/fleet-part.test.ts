@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { FleetWires, type WiredBoard, type WiredVoter } from "../../../test/support/boards/fleet-wires.ts";
-import type { SliceObject } from "../../protocol/board-link.ts";
-import { FleetDigest } from "../../protocol/fleet-digest.ts";
-import { fleetMessageBytesMax } from "../../protocol/fleet-part.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import { FleetDigest } from "#protocol/fleet-digest.ts";
+import { fleetMessageBytesMax } from "#protocol/fleet-part.ts";
+import { FleetWires, type WiredBoard, type WiredVoter } from "#test/support/boards/fleet-wires.ts";
 import { wholeView } from "./board-view.ts";
 
 const entry = (kind: string, name: string, version: number, size = 0): SliceObject => ({

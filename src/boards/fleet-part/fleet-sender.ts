@@ -1,7 +1,7 @@
 /** Sends the fleet part to the boards connected here. Boards with the same view and the same state share one encoding. */
-import type { Clock } from "../../lib/clock.ts";
-import type { BoardLinks, FleetHeld } from "../../protocol/board-link.ts";
-import type { FleetMessage, FleetQuestion } from "../../protocol/fleet-part.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { BoardLinks, FleetHeld } from "#protocol/board-link.ts";
+import type { FleetMessage, FleetQuestion } from "#protocol/fleet-part.ts";
 import { type BoardView, WantedTopics, wholeView } from "./board-view.ts";
 import { encodeJson } from "./fleet-entries.ts";
 import type { FleetStream, SentState } from "./fleet-stream.ts";

@@ -1,8 +1,8 @@
 /** The fleet part on a voter: its numbered changes, and the messages that bring a board up to date. */
-import { sameJson } from "../../lib/same-json.ts";
-import type { SliceObject } from "../../protocol/board-link.ts";
-import { type EndpointPatch, isPatchable } from "../../protocol/endpoint-patch.ts";
-import { type FleetMessage, fleetMessageBytesMax, type RingRange } from "../../protocol/fleet-part.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import { type EndpointPatch, isPatchable } from "#protocol/endpoint-patch.ts";
+import { type FleetMessage, fleetMessageBytesMax, type RingRange } from "#protocol/fleet-part.ts";
 import type { Audience, BoardView } from "./board-view.ts";
 import { buildPatch, compareEndpoints } from "./compare-endpoints.ts";
 import { encodeJson, FleetEntries } from "./fleet-entries.ts";

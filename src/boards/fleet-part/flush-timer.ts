@@ -1,5 +1,5 @@
 /** Gathers changes of the fleet part, because a message costs a board more bytes than a dozen changed endpoints do. */
-import type { Clock } from "../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 
 /** A rollout often changes an EndpointSlice several times within this. */
 const gatherMs = 10;

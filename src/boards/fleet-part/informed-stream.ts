@@ -1,13 +1,13 @@
 /** Feeds changes from informers into the data that all boards get, such as Services and endpoints. */
 
-import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { Resource } from "../../api/resource.ts";
-import type { Informer } from "../../client/informer.ts";
-import { versionNumber } from "../../client/resource-version.ts";
-import type { SharedInformers } from "../../client/shared-informers.ts";
-import type { SliceObject } from "../../protocol/board-link.ts";
+import { type EndpointSlice, endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import type { Informer } from "#client/informer.ts";
+import { versionNumber } from "#client/resource-version.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
 import type { Audience } from "./board-view.ts";
 import type { FleetStream } from "./fleet-stream.ts";

@@ -1,27 +1,27 @@
 /** Adds the pods and proxies that NetworkPolicies name as peers to the fleet part, for the boards that have those policies. */
 
-import { namespaceResource } from "../../api/kinds/namespace.ts";
-import { type NetworkPolicy, networkPolicyResource } from "../../api/kinds/networking/network-policy.ts";
-import { type Node, nodeResource } from "../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import type { ApiObject, ObjectMeta } from "../../api/meta/object-meta.ts";
-import type { Resource } from "../../api/resource.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { type NetworkPolicy, networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import type { ApiObject, ObjectMeta } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
 import {
   collectAllPeers,
   describePeer,
   type NamedPeers,
   type PolicyPeer,
-} from "../../api/rules/network-policy/policy-peers.ts";
-import { groupsOfProxies, proxyNamespaces } from "../../api/rules/network-policy/proxy-peers.ts";
-import type { Labels } from "../../api/selectors/label-selector.ts";
-import { endpointAddress } from "../../api/services/service-endpoint.ts";
-import type { Informer } from "../../client/informer.ts";
-import { versionNumber } from "../../client/resource-version.ts";
-import type { SharedInformers } from "../../client/shared-informers.ts";
-import { contentVersion } from "../../lib/content-version.ts";
-import { addressAt, parsePrefix } from "../../lib/ipv4.ts";
-import type { SliceObject } from "../../protocol/board-link.ts";
-import { policyPeerKind } from "../../protocol/policy-peer.ts";
+} from "#api/rules/network-policy/policy-peers.ts";
+import { groupsOfProxies, proxyNamespaces } from "#api/rules/network-policy/proxy-peers.ts";
+import type { Labels } from "#api/selectors/label-selector.ts";
+import { endpointAddress } from "#api/services/service-endpoint.ts";
+import type { Informer } from "#client/informer.ts";
+import { versionNumber } from "#client/resource-version.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { addressAt, parsePrefix } from "#lib/ipv4.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import { policyPeerKind } from "#protocol/policy-peer.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
 import type { FleetStream } from "./fleet-stream.ts";
 

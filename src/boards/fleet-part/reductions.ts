@@ -3,17 +3,17 @@
  * reduced objects depend only on these fields.
  */
 
-import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import type { ObjectMeta } from "../../api/meta/object-meta.ts";
-import { composeProjectLabel } from "../../api/rules/applications/application-ref.ts";
-import { readAllPorts } from "../../api/services/all-ports.ts";
-import { hasComposePorts, isComposeName } from "../../api/services/compose-name.ts";
-import { fixedAddressesAnnotation, listFixedAddresses } from "../../api/services/fixed-addresses.ts";
-import { lanAddressOf } from "../../api/services/lan-address.ts";
-import { contentVersion } from "../../lib/content-version.ts";
-import type { SliceObject } from "../../protocol/board-link.ts";
-import { sortEndpoints } from "../../protocol/endpoint-patch.ts";
+import type { EndpointSlice } from "#api/kinds/discovery/endpoint-slice.ts";
+import type { Service } from "#api/kinds/service.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { readAllPorts } from "#api/services/all-ports.ts";
+import { hasComposePorts, isComposeName } from "#api/services/compose-name.ts";
+import { fixedAddressesAnnotation, listFixedAddresses } from "#api/services/fixed-addresses.ts";
+import { lanAddressOf } from "#api/services/lan-address.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import { sortEndpoints } from "#protocol/endpoint-patch.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
 
 export type IsKept = (key: string, value: string) => boolean;

@@ -1,11 +1,11 @@
 /** Endpoints travel one by one, and an entry goes only to the boards that can use it. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { FleetWires, viewWith } from "../../../test/support/boards/fleet-wires.ts";
-import { endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { assert } from "../../lib/assert.ts";
-import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
-import { FleetDigest } from "../../protocol/fleet-digest.ts";
+import { endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { assert } from "#lib/assert.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import { FleetDigest } from "#protocol/fleet-digest.ts";
+import { FleetWires, viewWith } from "#test/support/boards/fleet-wires.ts";
 import { endpointSliceForBoards } from "./reductions.ts";
 
 type State = "starting" | "ready" | "ending";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import type { BoardLinks } from "../../protocol/board-link.ts";
+import type { BoardLinks } from "#protocol/board-link.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { FleetPresence } from "./fleet-presence.ts";
 import { type PresenceChannel, reportPresence } from "./presence-reporter.ts";
 

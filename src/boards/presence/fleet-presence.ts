@@ -1,6 +1,6 @@
 /** The leader's view of which boards are connected, from the reports of all voters and from missing reports. */
-import type { Clock } from "../../lib/clock.ts";
-import { SilentPeers } from "../../lib/silent-peers.ts";
+import type { Clock } from "#lib/clock.ts";
+import { SilentPeers } from "#lib/silent-peers.ts";
 import {
   type BoardState,
   boardState,

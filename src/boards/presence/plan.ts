@@ -1,5 +1,5 @@
 /** Computes which boards are connected, from the last report of each voter and its time. Pure. */
-import { nodeOfVoter } from "../../lib/voter-id.ts";
+import { nodeOfVoter } from "#lib/voter-id.ts";
 
 export type BoardState =
   /** Connected to a voter that reports. */

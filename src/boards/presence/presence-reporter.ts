@@ -3,9 +3,9 @@
  * voter that stops reporting counts as dead.
  */
 import { z } from "zod";
-import type { Clock } from "../../lib/clock.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
-import type { BoardLinks } from "../../protocol/board-link.ts";
+import type { Clock } from "#lib/clock.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { BoardLinks } from "#protocol/board-link.ts";
 import { defaultTiming, type PresenceTiming, type VoterReport } from "./plan.ts";
 
 /** Sends reports between voters, without guaranteed delivery. A leader receives its own reports, too. */

@@ -1,10 +1,10 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { makePod } from "../../../test/support/client/objects.ts";
-import { eventResource } from "../../api/kinds/event.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import type { ReportItem } from "../../protocol/board-link.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { ApiClient } from "#client/api-client.ts";
+import type { ReportItem } from "#protocol/board-link.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { applyItem } from "./apply-item.ts";
 
 afterEach(() => vi.restoreAllMocks());

@@ -1,15 +1,15 @@
 /** Writes one item of a board's report through the API. */
 
-import { type Node, nodeResource } from "../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { usedOnAnnotation } from "../../api/volume-names.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import { isConflict, isNotFound } from "../../client/refusal.ts";
-import { unreachable } from "../../lib/assert.ts";
-import { contentVersion } from "../../lib/content-version.ts";
-import type { ReportItem } from "../../protocol/board-link.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { usedOnAnnotation } from "#api/volume-names.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { isConflict, isNotFound } from "#client/refusal.ts";
+import { unreachable } from "#lib/assert.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import type { ReportItem } from "#protocol/board-link.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
 import {
   planEventReport,

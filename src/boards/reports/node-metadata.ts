@@ -3,8 +3,8 @@
  * the board's pods, Secrets and Ingresses, or give it orders.
  */
 
-import { isReportedLabel, lanAnnotation } from "../../api/board-labels.ts";
-import { linkWayAnnotation } from "../../api/link-way.ts";
+import { isReportedLabel, lanAnnotation } from "#api/board-labels.ts";
+import { linkWayAnnotation } from "#api/link-way.ts";
 import {
   endpointAnnotation,
   nextKeyAnnotation,
@@ -14,11 +14,11 @@ import {
   relaysAnnotation,
   rotatedKeyAnnotation,
   serverNamesAnnotation,
-} from "../../api/mesh-annotations.ts";
-import type { ObjectMeta } from "../../api/meta/object-meta.ts";
-import { healthAnnotation, identityTokenAnnotation } from "../../api/rules/board-health.ts";
-import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
-import { takenPortsAnnotation } from "../../api/services/taken-ports.ts";
+} from "#api/mesh-annotations.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { healthAnnotation, identityTokenAnnotation } from "#api/rules/board-health.ts";
+import { ingressPortsAnnotation } from "#api/services/ingress-ports.ts";
+import { takenPortsAnnotation } from "#api/services/taken-ports.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
 
 type Texts = Readonly<Record<string, string>>;

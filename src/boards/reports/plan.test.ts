@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { makeNode, makePod, makeVolume } from "../../../test/support/client/objects.ts";
-import { nodeSchema } from "../../api/kinds/node.ts";
-import { isDeviceResource } from "../../capabilities/devices/contract/pod-devices.ts";
+import { nodeSchema } from "#api/kinds/node.ts";
+import { isDeviceResource } from "#capabilities/devices/contract/pod-devices.ts";
+import { makeNode, makePod, makeVolume } from "#test/support/client/objects.ts";
 import {
   planEventReport,
   planNodeReport,

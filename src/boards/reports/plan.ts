@@ -1,17 +1,17 @@
 /** Decides what to write for each item of a board's report, and which items the board may not report. */
 
-import { isProtectedLabel } from "../../api/board-labels.ts";
-import { type Event, eventSchema } from "../../api/kinds/event.ts";
-import { boardUidOf, isMirrorPod, mirrorAnnotation } from "../../api/kinds/mirror-pod.ts";
-import { type Node, nodeSchema } from "../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import { type Pod, podSchema } from "../../api/kinds/pod.ts";
-import { type PodStatus, podStatusSchema, resizeConditions } from "../../api/kinds/pod-status.ts";
-import { nextKeyAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
-import { referencesOf } from "../../api/pod-references.ts";
-import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
-import { boardLabel, localVolumeFinalizer } from "../../api/volume-names.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { isProtectedLabel } from "#api/board-labels.ts";
+import { type Event, eventSchema } from "#api/kinds/event.ts";
+import { boardUidOf, isMirrorPod, mirrorAnnotation } from "#api/kinds/mirror-pod.ts";
+import { type Node, nodeSchema } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { type Pod, podSchema } from "#api/kinds/pod.ts";
+import { type PodStatus, podStatusSchema, resizeConditions } from "#api/kinds/pod-status.ts";
+import { nextKeyAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import { referencesOf } from "#api/pod-references.ts";
+import { boardsToReclaim } from "#api/rules/volumes/reclaiming.ts";
+import { boardLabel, localVolumeFinalizer } from "#api/volume-names.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
 import { keepReportedMetadata } from "./node-metadata.ts";
 

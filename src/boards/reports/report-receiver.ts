@@ -3,18 +3,18 @@
  * items.
  */
 
-import { ApiError } from "../../api/api-error.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import type { Environment } from "../../client/controller.ts";
-import { isConflict } from "../../client/refusal.ts";
-import { backoffMs } from "../../lib/backoff.ts";
-import { delay } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
-import type { Ack, BoardLinks, Report, ReportItem } from "../../protocol/board-link.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import type { Environment } from "#client/controller.ts";
+import { isConflict } from "#client/refusal.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import { delay } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import type { Ack, BoardLinks, Report, ReportItem } from "#protocol/board-link.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
 import type { Turns } from "../turns.ts";
 import { applyItem } from "./apply-item.ts";

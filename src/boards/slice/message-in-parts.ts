@@ -1,6 +1,6 @@
 /** Sends one slice message to a board in parts, each when the board requests it (`protocol/slice-parts.ts`). */
-import type { Clock } from "../../lib/clock.ts";
-import { encodePart, type PartQuestion, type Pieces, partCount } from "../../protocol/slice-parts.ts";
+import type { Clock } from "#lib/clock.ts";
+import { encodePart, type PartQuestion, type Pieces, partCount } from "#protocol/slice-parts.ts";
 
 /** The time after which the first part is sent again. A board asks for the next part at once, so something was lost. */
 const repeatMs = 60_000;

@@ -2,10 +2,10 @@
  * The Nodes of all boards as other boards see them. Every slice contains all of them, so they are stored once for all
  * slices: with a thousand boards there would be a million entries. Pure.
  */
-import type { Node } from "../../api/kinds/node.ts";
-import { memoize } from "../../lib/memoize.ts";
-import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
-import { arcOf, ringPositionOf, shortArcsOf } from "../../protocol/fleet-digest.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { memoize } from "#lib/memoize.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import { arcOf, ringPositionOf, shortArcsOf } from "#protocol/fleet-digest.ts";
 import { peerNode } from "./reductions.ts";
 
 export interface SliceChange {

@@ -1,6 +1,13 @@
 import { hash } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import type { Namespace } from "#api/kinds/namespace.ts";
+import type { NetworkPolicy } from "#api/kinds/networking/network-policy.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { type SliceObject, sliceInventory, sliceKey, sliceMessageSchema } from "#protocol/board-link.ts";
 import {
   makeClaim,
   makeNamespace,
@@ -9,14 +16,7 @@ import {
   makePolicy,
   makeVolume,
   readyConditions,
-} from "../../../test/support/client/objects.ts";
-import type { Namespace } from "../../api/kinds/namespace.ts";
-import type { NetworkPolicy } from "../../api/kinds/networking/network-policy.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { type SliceObject, sliceInventory, sliceKey, sliceMessageSchema } from "../../protocol/board-link.ts";
+} from "#test/support/client/objects.ts";
 import { Peers } from "./peers.ts";
 import { planChange, planSlice, type Slice, type SliceSource, toSentSlice } from "./plan.ts";
 import { SliceDigest } from "./slice-digest.ts";

@@ -3,19 +3,19 @@
  * add, and the Nodes of the other boards. Pure.
  */
 
-import { isClaim } from "../../api/kinds/kind-guards.ts";
-import type { Namespace } from "../../api/kinds/namespace.ts";
-import type { NetworkPolicy } from "../../api/kinds/networking/network-policy.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
-import { selectsPod } from "../../api/rules/network-policy/pod-isolation.ts";
-import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
-import { fleetNamesMap } from "../../api/services/cluster-dns.ts";
-import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
-import type { FormerVoters } from "../../protocol/recovery-exchange.ts";
+import { isClaim } from "#api/kinds/kind-guards.ts";
+import type { Namespace } from "#api/kinds/namespace.ts";
+import type { NetworkPolicy } from "#api/kinds/networking/network-policy.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { type ReferencedKind, referencesOf } from "#api/pod-references.ts";
+import { selectsPod } from "#api/rules/network-policy/pod-isolation.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { fleetNamesMap } from "#api/services/cluster-dns.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import type { FormerVoters } from "#protocol/recovery-exchange.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
 import type { Peers, SliceChange } from "./peers.ts";
 import {

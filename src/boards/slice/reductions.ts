@@ -1,13 +1,13 @@
 /** Reduces objects to the fields that boards need. Their versions change only when these fields do. */
 
-import { lanAnnotation, siteLabel } from "../../api/board-labels.ts";
-import { placeLengthMax } from "../../api/board-place.ts";
-import { lacksFeature } from "../../api/declared-features.ts";
-import type { Namespace } from "../../api/kinds/namespace.ts";
-import type { NetworkPolicy } from "../../api/kinds/networking/network-policy.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
+import { lanAnnotation, siteLabel } from "#api/board-labels.ts";
+import { placeLengthMax } from "#api/board-place.ts";
+import { lacksFeature } from "#api/declared-features.ts";
+import type { Namespace } from "#api/kinds/namespace.ts";
+import type { NetworkPolicy } from "#api/kinds/networking/network-policy.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import {
   endpointAnnotation,
   nextKeyAnnotation,
@@ -16,12 +16,12 @@ import {
   relayedAnnotation,
   relaysAnnotation,
   serverNamesAnnotation,
-} from "../../api/mesh-annotations.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { contentVersion } from "../../lib/content-version.ts";
-import { sameJson } from "../../lib/same-json.ts";
-import type { SliceObject } from "../../protocol/board-link.ts";
-import type { FormerVoters } from "../../protocol/recovery-exchange.ts";
+} from "#api/mesh-annotations.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import type { FormerVoters } from "#protocol/recovery-exchange.ts";
 
 const meshAnnotations = [
   publicKeyAnnotation,

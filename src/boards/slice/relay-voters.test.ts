@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { makeNode } from "../../../test/support/client/objects.ts";
-import { placeReport } from "../../api/board-place.ts";
-import { ownFeatures } from "../../api/declared-features.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import { placeAnnotation } from "../../api/mesh-annotations.ts";
-import { voterOnlyRecord } from "../../api/rules/voter-only.ts";
+import { placeReport } from "#api/board-place.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { placeAnnotation } from "#api/mesh-annotations.ts";
+import { voterOnlyRecord } from "#api/rules/voter-only.ts";
+import { makeNode } from "#test/support/client/objects.ts";
 import { peerNode } from "./reductions.ts";
 import { describeRelays } from "./relay-voters.ts";
 

@@ -1,9 +1,9 @@
 /** Adds to the voters what boards need to plan their tunnels: whether notes are passed on, and which relays are offline. */
-import { programLacks, programOf } from "../../api/declared-features.ts";
-import type { ConfigMap } from "../../api/kinds/config-map.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { parseVoterOnlyRecord, voterOnlyRecordName } from "../../api/rules/voter-only.ts";
+import { programLacks, programOf } from "#api/declared-features.ts";
+import type { ConfigMap } from "#api/kinds/config-map.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseVoterOnlyRecord, voterOnlyRecordName } from "#api/rules/voter-only.ts";
 import type { FleetVoter } from "./reductions.ts";
 
 interface Cache<T> {

@@ -1,6 +1,6 @@
 /** Encodes the messages of `down/slice`. */
-import { type SliceMessage, sliceKey } from "../../protocol/board-link.ts";
-import type { Pieces } from "../../protocol/slice-parts.ts";
+import { type SliceMessage, sliceKey } from "#protocol/board-link.ts";
+import type { Pieces } from "#protocol/slice-parts.ts";
 import { ownNodeKey, type Slice } from "./plan.ts";
 
 type Whole = Extract<SliceMessage, { readonly type: "whole" }>;

@@ -1,11 +1,11 @@
 /** Sends slices to the boards connected here: the whole slice first, then each change. */
-import { backoffMs } from "../../lib/backoff.ts";
-import { type Clock, delay } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Random } from "../../lib/random.ts";
-import type { BoardLinks, Hello } from "../../protocol/board-link.ts";
-import { type PartQuestion, type Pieces, partCount } from "../../protocol/slice-parts.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Random } from "#lib/random.ts";
+import type { BoardLinks, Hello } from "#protocol/board-link.ts";
+import { type PartQuestion, type Pieces, partCount } from "#protocol/slice-parts.ts";
 import { MessageInParts } from "./message-in-parts.ts";
 import { planChange, planSlice, type SentSlice, type SliceSource, toSentSlice } from "./plan.ts";
 import { SliceDigest } from "./slice-digest.ts";

@@ -1,6 +1,6 @@
 /** A voter's links to its boards or to the other voters. Each is created on first use. */
-import { type FrameHeader, readHeader } from "../../protocol/board-streams/stream-frame.ts";
-import { StreamLink } from "../../protocol/board-streams/stream-link.ts";
+import { type FrameHeader, readHeader } from "#protocol/board-streams/stream-frame.ts";
+import { StreamLink } from "#protocol/board-streams/stream-link.ts";
 
 export interface StreamLinksOptions {
   /** Sends the message at once or drops it. */

@@ -1,7 +1,7 @@
 /** A stream from another voter to a board that is connected to this one. */
-import type { StreamFailure } from "../../protocol/board-stream.ts";
-import { encodeFrame, type FrameHeader, withStreamId } from "../../protocol/board-streams/stream-frame.ts";
-import type { FrameSource, StreamLink } from "../../protocol/board-streams/stream-link.ts";
+import type { StreamFailure } from "#protocol/board-stream.ts";
+import { encodeFrame, type FrameHeader, withStreamId } from "#protocol/board-streams/stream-frame.ts";
+import type { FrameSource, StreamLink } from "#protocol/board-streams/stream-link.ts";
 
 /**
  * The maximum number of bytes queued for one side: three flow-control windows plus message overhead. A sender that

@@ -1,7 +1,7 @@
 /** The streams that this voter relays. Each has one id towards the voter that opened it, and another towards the board. */
-import { silentMsMax } from "../../protocol/board-streams/stream-endpoint.ts";
-import { unavailableFailure } from "../../protocol/board-streams/stream-failures.ts";
-import { encodeFrame, type FrameHeader } from "../../protocol/board-streams/stream-frame.ts";
+import { silentMsMax } from "#protocol/board-streams/stream-endpoint.ts";
+import { unavailableFailure } from "#protocol/board-streams/stream-failures.ts";
+import { encodeFrame, type FrameHeader } from "#protocol/board-streams/stream-frame.ts";
 import { type RelayOptions, StreamRelay } from "./stream-relay.ts";
 
 const relaysMax = 128;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { StreamFleet } from "../../../test/support/boards/stream-fleet.ts";
-import type { StreamHandler } from "../../agent/streams/stream-acceptor.ts";
-import type { BoardStream, StreamRequest } from "../../protocol/board-stream.ts";
-import { silentMsMax } from "../../protocol/board-streams/stream-endpoint.ts";
+import type { StreamHandler } from "#agent/streams/stream-acceptor.ts";
+import type { BoardStream, StreamRequest } from "#protocol/board-stream.ts";
+import { silentMsMax } from "#protocol/board-streams/stream-endpoint.ts";
+import { StreamFleet } from "#test/support/boards/stream-fleet.ts";
 
 const request: StreamRequest = { type: "connect", namespace: "default", pod: "web", uid: "u", port: 80 };
 const { signal } = new AbortController();

@@ -2,25 +2,15 @@
  * The voter's end of streams. Opens streams to any board, through another voter if the board is connected there, and
  * relays streams of other voters to the boards connected here.
  */
-import type { Clock } from "../../lib/clock.ts";
-import type { MetricRegistry } from "../../lib/metrics.ts";
-import type { Random } from "../../lib/random.ts";
-import {
-  type BoardStream,
-  BoardStreamError,
-  type BoardStreams,
-  type StreamRequest,
-} from "../../protocol/board-stream.ts";
-import type { BoardStreamCarrier, VoterStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
-import { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
-import { toStreamError, unavailableFailure } from "../../protocol/board-streams/stream-failures.ts";
-import {
-  decodeFrame,
-  encodeFrame,
-  type FrameHeader,
-  type StreamFrame,
-} from "../../protocol/board-streams/stream-frame.ts";
-import type { StreamLink } from "../../protocol/board-streams/stream-link.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { MetricRegistry } from "#lib/metrics.ts";
+import type { Random } from "#lib/random.ts";
+import { type BoardStream, BoardStreamError, type BoardStreams, type StreamRequest } from "#protocol/board-stream.ts";
+import type { BoardStreamCarrier, VoterStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
+import { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
+import { toStreamError, unavailableFailure } from "#protocol/board-streams/stream-failures.ts";
+import { decodeFrame, encodeFrame, type FrameHeader, type StreamFrame } from "#protocol/board-streams/stream-frame.ts";
+import type { StreamLink } from "#protocol/board-streams/stream-link.ts";
 import { StreamLinks } from "./stream-links.ts";
 import { StreamRelays } from "./stream-relays.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { StreamFleet } from "../../../test/support/boards/stream-fleet.ts";
-import type { StreamHandler } from "../../agent/streams/stream-acceptor.ts";
+import type { StreamHandler } from "#agent/streams/stream-acceptor.ts";
+import { StreamFleet } from "#test/support/boards/stream-fleet.ts";
 import { waitForReconnects } from "./wait-for-reconnects.ts";
 
 const accept: StreamHandler = async (stream) => stream.accept();

@@ -1,6 +1,6 @@
 /** Keeps a job from failing only because its board has not reconnected yet. */
-import { type Clock, delay } from "../../lib/clock.ts";
-import { BoardStreamError, type BoardStreams } from "../../protocol/board-stream.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { BoardStreamError, type BoardStreams } from "#protocol/board-stream.ts";
 
 /** Covers a board's longest back-off (5 s) after its longest connect timeout (8 s), and the new connection. */
 const reconnectMsMax = 20_000;

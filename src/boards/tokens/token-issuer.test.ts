@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { podObject } from "../../../test/support/agent/test-board.ts";
-import type { ApiRequest } from "../../api/exchange.ts";
-import { podSchema } from "../../api/kinds/pod.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import type { TokenAnswer, TokenRequest } from "../../protocol/board-link.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { silentLogger } from "#lib/logger.ts";
+import type { TokenAnswer, TokenRequest } from "#protocol/board-link.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
 import { answerTokenRequest } from "./token-issuer.ts";
 
 const volumes = [

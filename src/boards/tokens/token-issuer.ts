@@ -1,13 +1,13 @@
 /** Issues service account tokens for the pods of boards. A board gets only tokens that its own pods ask for. */
 import { z } from "zod";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { serviceAccountResource } from "../../api/kinds/service-account.ts";
-import { objectPath } from "../../api/resource-path.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import { successBody } from "../../client/reply.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { BoardLinks, TokenAnswer, TokenRequest } from "../../protocol/board-link.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import { objectPath } from "#api/resource-path.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { successBody } from "#client/reply.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { BoardLinks, TokenAnswer, TokenRequest } from "#protocol/board-link.ts";
 
 export interface TokenIssuerOptions {
   readonly client: ApiClient;

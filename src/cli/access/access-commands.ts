@@ -1,18 +1,13 @@
 /** `bramble access`: shows who can get into the fleet, lets people in, and revokes credentials. */
 
 import type { Command } from "commander";
-import type { ApiTransport } from "../../api/exchange.ts";
-import { createSender } from "../../client/reply.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { toOneLine } from "../../lib/one-line.ts";
-import { fetchCertificates } from "../../protocol/access/certificates.ts";
-import type { Credential } from "../../protocol/access/credential.ts";
-import {
-  listCredentials,
-  readAccessState,
-  type Survey,
-  userCredential,
-} from "../../protocol/access/list-credentials.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { createSender } from "#client/reply.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { fetchCertificates } from "#protocol/access/certificates.ts";
+import type { Credential } from "#protocol/access/credential.ts";
+import { listCredentials, readAccessState, type Survey, userCredential } from "#protocol/access/list-credentials.ts";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../cli-actions.ts";
 import { nameParser } from "../option-values.ts";
 import { formatOption, type OutputFormat, textTable } from "../output.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { connectionTo } from "../../../test/support/cli/bramble-command.ts";
-import type { ApiTransport } from "../../api/exchange.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { connectionTo } from "#test/support/cli/bramble-command.ts";
 import { findVoterWarnings } from "./check-voters.ts";
 
 function answering(status: number | undefined, body: object = {}): ApiTransport {

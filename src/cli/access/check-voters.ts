@@ -1,6 +1,6 @@
 /** Finds the voters on which a revocation may not take full effect. */
-import { hostOf } from "../../lib/endpoint.ts";
-import { certificatesPath } from "../../protocol/certificates-exchange.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { certificatesPath } from "#protocol/certificates-exchange.ts";
 import type { FleetConnection } from "../cli-actions.ts";
 import { fetchVoters } from "../voter-commands.ts";
 

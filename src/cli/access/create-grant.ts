@@ -1,14 +1,14 @@
 /** Creates a grant with a token that never expires, for a kubeconfig or a reader of the public topics. */
-import type { ApiTransport } from "../../api/exchange.ts";
-import { textOfBase64 } from "../../api/meta/base64.ts";
-import { collectionPath, objectPath } from "../../api/resource-path.ts";
-import { hasStatus, httpStatus, ignoreStatus, type SendRequest } from "../../api/send-request.ts";
-import { createSender } from "../../client/reply.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { poll } from "../../lib/poll.ts";
-import { buildGrant, type GrantKind, removeGrantBindings } from "../../protocol/access/account-grants.ts";
-import { buildBindingsPath, type HeldRole } from "../../protocol/access/bindings.ts";
-import { accountKind, findStored, secretKind } from "../../protocol/access/stored-objects.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { textOfBase64 } from "#api/meta/base64.ts";
+import { collectionPath, objectPath } from "#api/resource-path.ts";
+import { hasStatus, httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { createSender } from "#client/reply.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
+import { buildGrant, type GrantKind, removeGrantBindings } from "#protocol/access/account-grants.ts";
+import { buildBindingsPath, type HeldRole } from "#protocol/access/bindings.ts";
+import { accountKind, findStored, secretKind } from "#protocol/access/stored-objects.ts";
 import type { CliContext } from "../cli-actions.ts";
 
 /** How long to wait for the leader to write the token into its Secret; normally that is immediate. */

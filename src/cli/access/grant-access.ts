@@ -1,14 +1,14 @@
 /** `bramble access grant`: a kubeconfig with one role, which can be revoked by its name. */
-import { namespaceResource } from "../../api/kinds/namespace.ts";
-import { clusterRoleResource } from "../../api/kinds/rbac/cluster-role.ts";
-import { roleResource } from "../../api/kinds/rbac/role.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import { createSender } from "../../client/reply.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { accessGrants } from "../../protocol/access/account-grants.ts";
-import { type HeldRole, listBindings } from "../../protocol/access/bindings.ts";
-import { describeWiderRights } from "../../protocol/access/wider-rights.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { clusterRoleResource } from "#api/kinds/rbac/cluster-role.ts";
+import { roleResource } from "#api/kinds/rbac/role.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { createSender } from "#client/reply.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { UsageError } from "#lib/errors.ts";
+import { accessGrants } from "#protocol/access/account-grants.ts";
+import { type HeldRole, listBindings } from "#protocol/access/bindings.ts";
+import { describeWiderRights } from "#protocol/access/wider-rights.ts";
 import type { CliContext, FleetConnection } from "../cli-actions.ts";
 import { fetchVoters } from "../voter-commands.ts";
 import { createGrant } from "./create-grant.ts";

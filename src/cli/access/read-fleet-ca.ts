@@ -1,6 +1,6 @@
-import { configMapResource } from "../../api/kinds/config-map.ts";
-import { rootCaName } from "../../api/root-ca-name.ts";
-import type { ApiClient } from "../../client/api-client.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { rootCaName } from "#api/root-ca-name.ts";
+import type { ApiClient } from "#client/api-client.ts";
 
 /** Reads the certificate of the fleet's CA, as PEM. Throws `ApiError`. */
 export async function readFleetCa(client: ApiClient): Promise<string> {

@@ -1,6 +1,6 @@
 /** Judges whether a ClusterRole fits the place in which it is granted. Pure. */
-import { UsageError } from "../../lib/errors.ts";
-import { fleetWideWarning } from "../../protocol/access/wider-rights.ts";
+import { UsageError } from "#lib/errors.ts";
+import { fleetWideWarning } from "#protocol/access/wider-rights.ts";
 
 interface Rule {
   readonly resources?: readonly string[] | undefined;

@@ -1,10 +1,10 @@
 /** Builds the test objects of one `bramble doctor --fleet` run. All but the StorageClass are in its namespace. Pure. */
-import { type Namespace, namespaceResource } from "../../api/kinds/namespace.ts";
-import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { type Service, serviceResource } from "../../api/kinds/service.ts";
-import { type StorageClass, storageClassResource } from "../../api/kinds/storage/storage-class.ts";
-import { localProvisioner } from "../../api/volume-names.ts";
+import { type Namespace, namespaceResource } from "#api/kinds/namespace.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import { type StorageClass, storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import { localProvisioner } from "#api/volume-names.ts";
 import { clientProgram, greetingPort, serverProgram, transferPort, volumeProgram } from "./pod-programs.ts";
 
 /** The label on a run's namespace and storage class, which have the same name. */

@@ -1,12 +1,12 @@
 /** The API requests of one doctor run. They are retried across leader changes, and keep the run's heartbeat fresh. */
-import { ApiError } from "../../api/api-error.ts";
-import { namespaceResource } from "../../api/kinds/namespace.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { Resource } from "../../api/resource.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import { isAlreadyExists } from "../../client/refusal.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { retry } from "../../lib/poll.ts";
+import { ApiError } from "#api/api-error.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { isAlreadyExists } from "#client/refusal.ts";
+import { UsageError } from "#lib/errors.ts";
+import { retry } from "#lib/poll.ts";
 import type { CliContext } from "../cli-actions.ts";
 
 /** An annotation on a run's namespace whose value changes while the run is alive. No clocks are compared. */

@@ -1,9 +1,9 @@
 /** The command against a real API server. The test plays the boards, and the controller that ends namespaces. */
 import { beforeEach, expect, it } from "vitest";
 import { parse } from "yaml";
-import { administrator, type Loose, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo, type Trial } from "../../../test/support/cli/bramble-command.ts";
-import { pauseImage } from "../../agent/pause-image/pause-name.ts";
+import { pauseImage } from "#agent/pause-image/pause-name.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo, type Trial } from "#test/support/cli/bramble-command.ts";
 import { doctorLabel, podImage } from "./doctor-objects.ts";
 import { heartbeatAnnotation } from "./doctor-run.ts";
 

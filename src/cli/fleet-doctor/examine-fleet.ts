@@ -1,9 +1,9 @@
 /** `bramble doctor --fleet`: checks the fleet with test pods, evaluates the results, and removes the pods. */
-import { nodeResource } from "../../api/kinds/node.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import { shortList } from "../../doctor/fleet/failure.ts";
-import { type FleetReport, judgeFleet } from "../../doctor/fleet/judge-fleet.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { shortList } from "#doctor/fleet/failure.ts";
+import { type FleetReport, judgeFleet } from "#doctor/fleet/judge-fleet.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import type { CliContext, FleetConnection } from "../cli-actions.ts";
 import { runPrefix } from "./doctor-objects.ts";
 import { DoctorRun, type RunContext } from "./doctor-run.ts";

@@ -1,7 +1,7 @@
 /** The report of `bramble doctor --fleet`, for people. */
-import { type Failure, type FleetCheck, fleetChecks, shortList } from "../../doctor/fleet/failure.ts";
-import type { FleetReport, PairRow, Verdict } from "../../doctor/fleet/judge-fleet.ts";
-import { allPairsBoardsMax } from "../../doctor/fleet/plan.ts";
+import { type Failure, type FleetCheck, fleetChecks, shortList } from "#doctor/fleet/failure.ts";
+import type { FleetReport, PairRow, Verdict } from "#doctor/fleet/judge-fleet.ts";
+import { allPairsBoardsMax } from "#doctor/fleet/plan.ts";
 import { textTable } from "../output.ts";
 
 const headings: Readonly<Record<FleetCheck, string>> = {

@@ -1,18 +1,18 @@
 /** Runs the doctor's pods on the boards: first servers and volumes, then clients that connect to the servers. */
-import { eventResource } from "../../api/kinds/event.ts";
-import { namespaceResource } from "../../api/kinds/namespace.ts";
-import { isNodeReady, type Node, nodeResource } from "../../api/kinds/node.ts";
-import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import { type Service, serviceResource } from "../../api/kinds/service.ts";
-import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
-import { clusterDomain } from "../../api/services/cluster-dns.ts";
-import type { Attempt, Evidence, FleetBoard, Outcome, PodProblem } from "../../doctor/fleet/evidence.ts";
-import { chooseBackends, planAttempts } from "../../doctor/fleet/plan.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
-import { poll } from "../../lib/poll.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import { clusterDomain } from "#api/services/cluster-dns.ts";
+import type { Attempt, Evidence, FleetBoard, Outcome, PodProblem } from "#doctor/fleet/evidence.ts";
+import { chooseBackends, planAttempts } from "#doctor/fleet/plan.ts";
+import { UsageError } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { poll } from "#lib/poll.ts";
 import type { CliContext } from "../cli-actions.ts";
 import {
   buildService,

@@ -1,13 +1,13 @@
 /** Reads the doctor's facts from Nodes, pods and events. Pure. */
 
-import { siteLabel } from "../../api/board-labels.ts";
-import { placeReport } from "../../api/board-place.ts";
-import type { Event } from "../../api/kinds/event.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import { defaultPorts } from "../../api/services/kept-ports.ts";
-import type { FleetBoard, PodProblem } from "../../doctor/fleet/evidence.ts";
+import { siteLabel } from "#api/board-labels.ts";
+import { placeReport } from "#api/board-place.ts";
+import type { Event } from "#api/kinds/event.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { defaultPorts } from "#api/services/kept-ports.ts";
+import type { FleetBoard, PodProblem } from "#doctor/fleet/evidence.ts";
 
 /** The prefix of the built-in taints, which only mirror a Node's condition or cordon. */
 const ownTaints = "node.kubernetes.io/";

@@ -1,12 +1,12 @@
 /** Removes the objects of the doctor's runs: its own, and those of runs that were killed. */
-import { type Namespace, namespaceResource } from "../../api/kinds/namespace.ts";
-import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
-import { boardLabel } from "../../api/volume-names.ts";
-import { isConflict, isNotFound } from "../../client/refusal.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
-import { poll } from "../../lib/poll.ts";
+import { type Namespace, namespaceResource } from "#api/kinds/namespace.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { isConflict, isNotFound } from "#client/refusal.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { poll } from "#lib/poll.ts";
 import { doctorLabel, runPrefix } from "./doctor-objects.ts";
 import { heartbeatAnnotation, type RunContext, retryRequest } from "./doctor-run.ts";
 

@@ -1,8 +1,8 @@
 /** The operations on this board's pods: list, show logs, run a command, restart. */
-import { formatAge } from "../../api/printing.ts";
-import { matchesRequirements } from "../../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { formatAge } from "#api/printing.ts";
+import { matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { CliActions, CliContext } from "../cli-actions.ts";
 import { type LogsFlags, printLogs } from "../objects/logs-command.ts";
 import { parseTable, tableText } from "../objects/table-text.ts";

@@ -1,7 +1,7 @@
 /** Fallbacks for a board that cannot reach its fleet: use the local pods, or suggest `bramble local`. */
 import type { Command } from "commander";
-import { ApiError } from "../../api/api-error.ts";
-import { FleetUnreachableError, messageOf, UsageError } from "../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import { FleetUnreachableError, messageOf, UsageError } from "#lib/errors.ts";
 import type { CliActions, CliContext } from "../cli-actions.ts";
 import type { PlaceFlags } from "../objects/object-options.ts";
 import { LocalSession } from "./local-session.ts";

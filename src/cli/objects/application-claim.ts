@@ -1,9 +1,9 @@
 /** Lets the commands for a claim take `app/NAME` in its place. */
 
 import type { Command } from "commander";
-import { isBoardClaim } from "../../api/rules/applications/board-claim.ts";
-import type { Application } from "../../api/rules/applications/find-applications.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
+import type { Application } from "#api/rules/applications/find-applications.ts";
+import { UsageError } from "#lib/errors.ts";
 import { parseApplications } from "./application-words.ts";
 import { findNamed } from "./find-named-applications.ts";
 import type { Flags, Open } from "./object-options.ts";

@@ -1,8 +1,8 @@
 /** What `logs`, `exec`, `cp` and `port-forward` use of an application: all its logs, or one of its pods. */
 import { z } from "zod";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { isForbidden, isMissing } from "../../client/refusal.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isForbidden, isMissing } from "#client/refusal.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findGroupLogs } from "./group-logs.ts";
 import { findLogHistory, findStoredLogs, type HistoryFlags, printStoredLogs } from "./log-history.ts";
 import { findRunningPod, hasContainer } from "./logs-command.ts";

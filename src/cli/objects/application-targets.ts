@@ -1,5 +1,5 @@
 /** Turns `app/NAME` into the workloads that a command for objects acts on. */
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { parseApplications } from "./application-words.ts";
 import { findNamed } from "./find-named-applications.ts";
 import { formatWorkload } from "./named-application.ts";

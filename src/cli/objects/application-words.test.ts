@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { afterAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { fullName, listRunnable } from "../../../scripts/command-help.ts";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo, programOfBramble } from "../../../test/support/cli/bramble-command.ts";
-import type { ApiTransport } from "../../api/exchange.ts";
-import { successBody } from "../../client/reply.ts";
-import { overviewPath } from "../../protocol/telemetry/overview.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { successBody } from "#client/reply.ts";
+import { overviewPath } from "#protocol/telemetry/overview.ts";
+import { fullName, listRunnable } from "#scripts/command-help.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo, programOfBramble } from "#test/support/cli/bramble-command.ts";
 import type { CliActions } from "../cli-actions.ts";
 
 /** The arguments of each command that takes an application, with `APP` in its place. */

@@ -1,6 +1,6 @@
 /** Lets commands take `app NAME` and `app/NAME` beside the kinds of the API. A capability makes the changes. */
 import { Option } from "commander";
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { CliActions } from "../cli-actions.ts";
 import type { DeleteFlags } from "./delete-command.ts";
 import type { PlaceFlags } from "./object-options.ts";

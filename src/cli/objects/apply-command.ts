@@ -1,14 +1,14 @@
 /** `bramble apply`: creates and updates objects from manifests, by server-side apply, and prunes. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { applyObject } from "../../api/requests/apply-object.ts";
-import { deleteObject, findObject, formatPlainName } from "../../api/requests/plain-objects.ts";
-import { describeUnobeyedByHand } from "../../api/rules/manifests/foreign-instructions.ts";
-import { matchesRequirements } from "../../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
-import { hasStatus, httpStatus } from "../../api/send-request.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { applyObject } from "#api/requests/apply-object.ts";
+import { deleteObject, findObject, formatPlainName } from "#api/requests/plain-objects.ts";
+import { describeUnobeyedByHand } from "#api/rules/manifests/foreign-instructions.ts";
+import { matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import { hasStatus, httpStatus } from "#api/send-request.ts";
+import { UsageError } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { explainConflict } from "./explain-conflict.ts";
 import { findObjectsToPrune, type PruneFlags } from "./find-pruned.ts";
 import type { Batch } from "./input-format.ts";

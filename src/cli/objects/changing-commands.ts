@@ -1,7 +1,7 @@
 /** Registers the commands that change objects. */
 
 import { type Command, Option } from "commander";
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { CliExtension } from "../command-set.ts";
 import { type DeleteApplicationFlags, parseApplications, yesOption } from "./application-words.ts";
 import type { ApplyFlags } from "./apply-command.ts";

@@ -1,6 +1,6 @@
 /** `bramble completion`: a shell script that completes commands, options and names of objects. */
 import type { Command } from "commander";
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { ownWords } from "./served-kinds.ts";
 
 export const shells = ["bash", "zsh", "fish"] as const;

@@ -1,9 +1,9 @@
 /** `bramble delete`: by name, by selector or by manifest, waiting until the objects are gone. */
 
-import { type ApiPlace, groupOf } from "../../api/api-path.ts";
-import { parsePlainList } from "../../api/requests/plain-objects.ts";
-import { successBody } from "../../client/reply.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { type ApiPlace, groupOf } from "#api/api-path.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { successBody } from "#client/reply.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, parsePlainObject } from "./plain-object.ts";
 import { parseTargets } from "./targets.ts";

@@ -1,11 +1,11 @@
 /** `bramble describe`: an object in readable form, with its recent events. */
 
-import { lastAppliedAnnotation } from "../../api/meta/last-applied-annotation.ts";
-import { shortDuration } from "../../api/printing.ts";
-import { parsePlainList } from "../../api/requests/plain-objects.ts";
-import { fieldEquals } from "../../api/selectors/field-selector.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
+import { lastAppliedAnnotation } from "#api/meta/last-applied-annotation.ts";
+import { shortDuration } from "#api/printing.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { fieldEquals } from "#api/selectors/field-selector.ts";
+import { UsageError } from "#lib/errors.ts";
+import { overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import { formatLink, readBoardList } from "../board-measurements.ts";
 import { textTable } from "../output.ts";
 import { describeWrites } from "../writes-text.ts";

@@ -1,7 +1,7 @@
 /** `bramble diff`: shows what `bramble apply` would change, from a dry run on the server. */
 
-import { formatPlainName } from "../../api/requests/plain-objects.ts";
-import { messageOf } from "../../lib/errors.ts";
+import { formatPlainName } from "#api/requests/plain-objects.ts";
+import { messageOf } from "#lib/errors.ts";
 import { type Applied, type ApplyFlags, applyManifest, ConflictError, selectManifests } from "./apply-command.ts";
 import { ExitCode } from "./exit-code.ts";
 import { findObjectsToPrune } from "./find-pruned.ts";

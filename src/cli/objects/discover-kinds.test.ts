@@ -1,6 +1,6 @@
 import { afterAll, expect, it } from "vitest";
-import { TestHttps } from "../../../test/support/apiserver/test-https.ts";
-import type { ApiTransport } from "../../api/exchange.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 import { discoverKinds } from "./discover-kinds.ts";
 import { kindWords } from "./targets.ts";
 

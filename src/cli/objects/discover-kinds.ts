@@ -1,9 +1,9 @@
 /** Asks the fleet's API discovery for the kinds that it serves. */
-import type { ApiTransport } from "../../api/exchange.ts";
-import { apiVersionOf } from "../../api/meta/type-meta.ts";
-import { listVersionKinds } from "../../api/requests/kind-finder.ts";
-import { createSender, successBody } from "../../client/reply.ts";
-import { JsonFields } from "../../lib/json-fields.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { apiVersionOf } from "#api/meta/type-meta.ts";
+import { listVersionKinds } from "#api/requests/kind-finder.ts";
+import { createSender, successBody } from "#client/reply.ts";
+import { JsonFields } from "#lib/json-fields.ts";
 import { hasName, type ServedKind } from "./served-kinds.ts";
 
 /** A version of an API group. Its kinds are undefined if they must be asked for. */

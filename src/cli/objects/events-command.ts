@@ -1,8 +1,8 @@
 /** `bramble events`: recent events, the newest last. */
 
-import { shortDuration } from "../../api/printing.ts";
-import { parsePlainList } from "../../api/requests/plain-objects.ts";
-import { fieldEquals } from "../../api/selectors/field-selector.ts";
+import { shortDuration } from "#api/printing.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { fieldEquals } from "#api/selectors/field-selector.ts";
 import { textTable } from "../output.ts";
 import { fieldText, lastSeenMs } from "./describe-command.ts";
 import { findApplicationWord, isPartOf } from "./named-application.ts";

@@ -1,12 +1,12 @@
 /** `bramble exec`: runs a command in one pod, or in one pod on each of the chosen boards. */
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { isPodActive } from "../../api/kinds/pod-state.ts";
-import { podOwner } from "../../api/rules/pod-owner.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import { isMissing } from "../../client/refusal.ts";
-import { formatBoardNames } from "../../lib/board-names.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { untilAborted } from "../../lib/until-aborted.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { isMissing } from "#client/refusal.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import { chooseBoards, hasBoardChoice } from "../board-choice.ts";
 import type { CliActions, ExecRequest } from "../cli-actions.ts";
 import { podNameOf } from "../local/local-session.ts";

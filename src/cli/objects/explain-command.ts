@@ -1,6 +1,6 @@
 /** `bramble explain`: describes a kind or one of its fields, from the fleet's OpenAPI document. */
-import { UsageError } from "../../lib/errors.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import { UsageError } from "#lib/errors.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { ObjectSession } from "./object-session.ts";
 
 interface Schema {

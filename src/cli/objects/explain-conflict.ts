@@ -1,8 +1,8 @@
 /** Says in plain words who has changed the fields that an apply cannot take, and how to go on. Pure. */
-import type { ApiError } from "../../api/api-error.ts";
-import { changedByAnnotation } from "../../api/rules/deployment/names.ts";
-import { listContainers } from "../../api/rules/template-containers.ts";
-import { toOneLine } from "../../lib/one-line.ts";
+import type { ApiError } from "#api/api-error.ts";
+import { changedByAnnotation } from "#api/rules/deployment/names.ts";
+import { listContainers } from "#api/rules/template-containers.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { PlainObject } from "./plain-object.ts";
 
 const dashboardManager = "bramble-dashboard";

@@ -1,8 +1,8 @@
-import { isPlainObject } from "../../api/meta/schema.ts";
-import type { Application } from "../../api/rules/applications/find-applications.ts";
-import { findApplication } from "../../api/rules/applications/read-applications.ts";
-import { dnsLabel } from "../../api/validation/names.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import type { Application } from "#api/rules/applications/find-applications.ts";
+import { findApplication } from "#api/rules/applications/read-applications.ts";
+import { dnsLabel } from "#api/validation/names.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { NamedApplications } from "./application-words.ts";
 import type { ObjectSession } from "./object-session.ts";
 

@@ -1,9 +1,9 @@
 /** Finds the objects that `--prune` deletes: those that this field manager applied, and that the manifests no longer have. */
-import { chooseLeftovers } from "../../api/requests/apply-object.ts";
-import { withoutNeededValues } from "../../api/requests/find-needed-values.ts";
-import { parsePlainList } from "../../api/requests/plain-objects.ts";
-import { successBody } from "../../client/reply.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
+import { chooseLeftovers } from "#api/requests/apply-object.ts";
+import { withoutNeededValues } from "#api/requests/find-needed-values.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { successBody } from "#client/reply.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import type { ObjectSession } from "./object-session.ts";
 import type { PlainObject } from "./plain-object.ts";
 

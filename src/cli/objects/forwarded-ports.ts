@@ -1,9 +1,9 @@
 /** Finds the pod and the port numbers that the arguments of `bramble port-forward` stand for. */
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { type Service, serviceResource } from "../../api/kinds/service.ts";
-import { read } from "../../api/typed-requests.ts";
-import { isMissing } from "../../client/refusal.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import { read } from "#api/typed-requests.ts";
+import { isMissing } from "#client/refusal.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { PortForwardRequest } from "../cli-actions.ts";
 import { optionalPortParser, portParser } from "../option-values.ts";
 import { chooseApplicationPod } from "./application-pods.ts";

@@ -1,15 +1,15 @@
 /** `bramble get apps`: applications with their verdicts and addresses. */
 
-import { resourceOfKind } from "../../api/api-path.ts";
-import type { Application } from "../../api/rules/applications/find-applications.ts";
-import { listApplications } from "../../api/rules/applications/read-applications.ts";
-import { hasStatus, httpStatus } from "../../api/send-request.ts";
-import { yamlText } from "../../api-machinery/yaml/yaml-text.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { sharePath } from "../../protocol/namespace-share.ts";
-import { describeVersions, isUniform } from "../../protocol/telemetry/describe-versions.ts";
-import { type Overview, overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
-import { combineVerdicts, type Verdict, verdictText } from "../../protocol/telemetry/verdict.ts";
+import { resourceOfKind } from "#api/api-path.ts";
+import type { Application } from "#api/rules/applications/find-applications.ts";
+import { listApplications } from "#api/rules/applications/read-applications.ts";
+import { hasStatus, httpStatus } from "#api/send-request.ts";
+import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
+import { UsageError } from "#lib/errors.ts";
+import { sharePath } from "#protocol/namespace-share.ts";
+import { describeVersions, isUniform } from "#protocol/telemetry/describe-versions.ts";
+import { type Overview, overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
+import { combineVerdicts, type Verdict, verdictText } from "#protocol/telemetry/verdict.ts";
 import { textTable } from "../output.ts";
 import type { NamedApplications } from "./application-words.ts";
 import { findNamed } from "./find-named-applications.ts";

@@ -1,11 +1,11 @@
 /** `bramble get`: prints objects as tables, JSON or YAML, and can watch for changes. */
 
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiRequest } from "../../api/exchange.ts";
-import { parsePlainList } from "../../api/requests/plain-objects.ts";
-import { fieldEquals } from "../../api/selectors/field-selector.ts";
-import { successBody } from "../../client/reply.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { fieldEquals } from "#api/selectors/field-selector.ts";
+import { successBody } from "#client/reply.ts";
+import { UsageError } from "#lib/errors.ts";
 import { podNameOf } from "../local/local-session.ts";
 import { formatObjectName, type ObjectSession, tableAccept } from "./object-session.ts";
 import { formatObjects, type OutputForm } from "./output-form.ts";

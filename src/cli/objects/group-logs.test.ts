@@ -1,7 +1,7 @@
 /** The logs of an application on many boards, through a voter's HTTPS. */
 import { describe, expect, it } from "vitest";
-import { KioskFleet } from "../../../test/support/cli/kiosk-fleet.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
+import { KioskFleet } from "#test/support/cli/kiosk-fleet.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 
 const textsOf = (out: string, board: string) =>
   out.split("\n").flatMap((line) => (line.startsWith(`${board} `) ? line.replace(/^.*?[\]|] /, "") : []));

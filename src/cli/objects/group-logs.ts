@@ -1,10 +1,10 @@
 /** `bramble logs` for an application, a workload or a selector: the logs of its pods on the chosen boards. */
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import { isNotFound } from "../../client/refusal.ts";
-import { formatBoardNames } from "../../lib/board-names.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { type LogListing, type LogSource, listLogSources } from "../../protocol/merged-logs/log-source.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { isNotFound } from "#client/refusal.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { type LogListing, type LogSource, listLogSources } from "#protocol/merged-logs/log-source.ts";
 import { BoardColumn } from "./board-column.ts";
 import {
   chooseContainers,

@@ -1,6 +1,6 @@
 /** How `apply`, `diff` and `delete` turn the files of `-f` into objects. */
 import type { Command } from "commander";
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { PruneFlags } from "./find-pruned.ts";
 import { readManifests } from "./manifests.ts";
 import type { PlaceFlags } from "./object-options.ts";

@@ -1,7 +1,7 @@
 /** `bramble create job` runs a CronJob now; `bramble suspend` and `resume` pause jobs of all kinds. */
 
-import { buildManualJob } from "../../api/rules/cron-job/manual-job.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { buildManualJob } from "#api/rules/cron-job/manual-job.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findTarget, type WorkloadNeed } from "./application-targets.ts";
 import { findKindCommands, type KindCommands, nameScheduledKinds } from "./kind-commands.ts";
 import type { PlaceFlags } from "./object-options.ts";

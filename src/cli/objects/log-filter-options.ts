@@ -1,6 +1,6 @@
 /** The options with which `bramble logs` and `bramble compose logs` choose boards and lines. */
 import type { Command } from "commander";
-import { ApiClient } from "../../client/api-client.ts";
+import { ApiClient } from "#client/api-client.ts";
 import { addBoardChoiceOptions, type BoardChoice, chooseBoards, hasBoardChoice } from "../board-choice.ts";
 import type { LogsFlags } from "./logs-command.ts";
 import type { ObjectSession } from "./object-session.ts";

@@ -1,10 +1,10 @@
 /** `bramble logs` for pods that are gone, with the boards' answers given. */
 import { beforeAll, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../test/support/cli/bramble-command.ts";
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiTransport } from "../../api/exchange.ts";
-import { type LogRun, type LogRuns, logRunsPath } from "../../protocol/log-runs.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { type LogRun, type LogRuns, logRunsPath } from "#protocol/log-runs.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 let api: ApiTransport;
 beforeAll(async () => {

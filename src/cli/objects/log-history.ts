@@ -1,8 +1,8 @@
 /** `bramble logs --history`, and logs of deleted pods. Merges container runs (start to exit) from all boards by time. */
-import { ApiError } from "../../api/api-error.ts";
-import { isNotFound } from "../../client/refusal.ts";
-import { formatBoardNames } from "../../lib/board-names.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isNotFound } from "#client/refusal.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import {
   type LogRun,
   logRunsPath,
@@ -10,7 +10,7 @@ import {
   promptAnswerMs,
   type RunFilter,
   runsMax,
-} from "../../protocol/log-runs.ts";
+} from "#protocol/log-runs.ts";
 import { BoardColumn } from "./board-column.ts";
 import type { LogsFlags } from "./logs-command.ts";
 import type { ObjectSession } from "./object-session.ts";

@@ -1,9 +1,9 @@
 /** `bramble logs`: prints the logs of containers. */
 import { z } from "zod";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import { parsePlainList } from "../../api/requests/plain-objects.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { CliContext } from "../cli-actions.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, parsePlainObject } from "./plain-object.ts";

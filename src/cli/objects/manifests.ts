@@ -1,16 +1,16 @@
 /** Reads manifests: files, directories, and standard input; YAML with several documents, JSON, and lists of objects. */
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { isManifestName, manifestObjects, type PlainObject } from "../../api/rules/manifests/manifest-object.ts";
-import type { ManifestFile } from "../../api-machinery/manifests/objects-of-file.ts";
-import type { FileDecrypter } from "../../api-machinery/sops/file-decrypter.ts";
-import { refuseUnquotedValues } from "../../api-machinery/yaml/unquoted-values.ts";
-import { parseYaml } from "../../api-machinery/yaml/yaml-document.ts";
-import { yamlValue } from "../../api-machinery/yaml/yaml-value.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
-import { findPlaceholderProblem } from "../../lib/placeholder-file.ts";
-import { readUserFile, standardInput } from "../../lib/read-user-file.ts";
-import { decodeLeniently, textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { isManifestName, manifestObjects, type PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { ManifestFile } from "#api-machinery/manifests/objects-of-file.ts";
+import type { FileDecrypter } from "#api-machinery/sops/file-decrypter.ts";
+import { refuseUnquotedValues } from "#api-machinery/yaml/unquoted-values.ts";
+import { parseYaml } from "#api-machinery/yaml/yaml-document.ts";
+import { yamlValue } from "#api-machinery/yaml/yaml-value.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { findPlaceholderProblem } from "#lib/placeholder-file.ts";
+import { readUserFile, standardInput } from "#lib/read-user-file.ts";
+import { decodeLeniently, textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 
 /** The largest bundles of CustomResourceDefinitions have about 10 MB. */
 const manifestBytesMax = 32_000_000;

@@ -1,6 +1,6 @@
 /** `bramble label` on a group of boards. */
 import { expect, it } from "vitest";
-import { KioskFleet } from "../../../test/support/cli/kiosk-fleet.ts";
+import { KioskFleet } from "#test/support/cli/kiosk-fleet.ts";
 
 it("goes on after a board that fails, and names each such board", async () => {
   await using fleet = await KioskFleet.open(3);

@@ -1,6 +1,6 @@
 /** `bramble label` and `annotate`: `key=value` sets a value, `key-` removes it. */
-import { ApiError } from "../../api/api-error.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import { UsageError } from "#lib/errors.ts";
 import { ExitCode } from "./exit-code.ts";
 import { formatObjectName, type ObjectSession } from "./object-session.ts";
 import { parsePlainObject } from "./plain-object.ts";

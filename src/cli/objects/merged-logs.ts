@@ -1,9 +1,9 @@
 /** Prints the logs of many containers as one, for `bramble logs` and `bramble compose logs`. */
-import { UsageError } from "../../lib/errors.ts";
-import { toOneLine } from "../../lib/one-line.ts";
-import { Semaphore } from "../../lib/semaphore.ts";
-import type { LogLine, LogListing, LogRead, LogSource } from "../../protocol/merged-logs/log-source.ts";
-import { type MergeOutcome, mergeLogs } from "../../protocol/merged-logs/merge-logs.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import type { LogLine, LogListing, LogRead, LogSource } from "#protocol/merged-logs/log-source.ts";
+import { type MergeOutcome, mergeLogs } from "#protocol/merged-logs/merge-logs.ts";
 import type { CliContext } from "../cli-actions.ts";
 import type { LogsFlags } from "./logs-command.ts";
 import type { ObjectSession } from "./object-session.ts";

@@ -1,11 +1,11 @@
 /** Finds the application that a bare name stands for, once no pod has that name. */
-import { resourceOfKind } from "../../api/api-path.ts";
-import { chooseByName } from "../../api/rules/applications/application-ref.ts";
-import type { Application } from "../../api/rules/applications/find-applications.ts";
-import { listApplications } from "../../api/rules/applications/read-applications.ts";
-import { httpStatus, ignoreStatus } from "../../api/send-request.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { isOfWorkload, unknownOwner } from "../../protocol/log-runs.ts";
+import { resourceOfKind } from "#api/api-path.ts";
+import { chooseByName } from "#api/rules/applications/application-ref.ts";
+import type { Application } from "#api/rules/applications/find-applications.ts";
+import { listApplications } from "#api/rules/applications/read-applications.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { messageOf } from "#lib/errors.ts";
+import { isOfWorkload, unknownOwner } from "#protocol/log-runs.ts";
 import { parseApplications } from "./application-words.ts";
 import { explainOtherKind, findNamed } from "./find-named-applications.ts";
 import type { PlaceFlags } from "./object-options.ts";

@@ -1,12 +1,12 @@
 /** Two states of an object as a unified diff of their YAML. The values of Secrets never appear in it. */
 
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
-import { lastAppliedAnnotation } from "../../api/meta/last-applied-annotation.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { sourceAnnotation, templateAnnotation } from "../../api/rules/manifests/plan-prune.ts";
-import { yamlText } from "../../api-machinery/yaml/yaml-text.ts";
-import { canonicalJson } from "../../lib/canonical-json.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import { lastAppliedAnnotation } from "#api/meta/last-applied-annotation.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { sourceAnnotation, templateAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { PlainObject } from "./plain-object.ts";
 
 /** The annotations to hide in a diff. The first repeats the whole manifest, including a Secret's values. */

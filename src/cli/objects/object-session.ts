@@ -1,9 +1,9 @@
 /** The context of a command for objects: the fleet's API, its kinds, and the chosen namespace. */
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiReply, ApiRequest, ApiTransport } from "../../api/exchange.ts";
-import { collectionPath, objectPath } from "../../api/resource-path.ts";
-import type { SendRequest } from "../../api/send-request.ts";
-import { successBody } from "../../client/reply.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply, ApiRequest, ApiTransport } from "#api/exchange.ts";
+import { collectionPath, objectPath } from "#api/resource-path.ts";
+import type { SendRequest } from "#api/send-request.ts";
+import { successBody } from "#client/reply.ts";
 import type { CliContext, FleetConnection } from "../cli-actions.ts";
 import { discoverKinds } from "./discover-kinds.ts";
 import { type ServedKind, ServedKinds } from "./served-kinds.ts";

@@ -1,5 +1,5 @@
 /** Parses option values of the commands for objects. Each function throws `UsageError` with the accepted form. */
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { durationParser } from "../option-values.ts";
 
 export function parseWholeNumber(text: string): number {

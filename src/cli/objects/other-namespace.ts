@@ -1,10 +1,10 @@
 /** After a command has missed an object: names the namespace that has one of that name. */
 import type { Command } from "commander";
-import { ApiError } from "../../api/api-error.ts";
-import { parsePlainList } from "../../api/requests/plain-objects.ts";
-import { collectionPath } from "../../api/resource-path.ts";
-import { fieldEquals } from "../../api/selectors/field-selector.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { collectionPath } from "#api/resource-path.ts";
+import { fieldEquals } from "#api/selectors/field-selector.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import type { Open, PlaceFlags } from "./object-options.ts";
 
 /** So that no Secret's content is fetched for a hint. */

@@ -1,6 +1,6 @@
 /** The output formats for objects: a table, names, JSON or YAML. */
-import { yamlText } from "../../api-machinery/yaml/yaml-text.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { CliContext } from "../cli-actions.ts";
 import type { PlainObject } from "./plain-object.ts";
 

@@ -1,12 +1,12 @@
 /** The product's own words and an application's name in commands, against an API server in this process. */
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../test/support/cli/bramble-command.ts";
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiTransport } from "../../api/exchange.ts";
-import { successBody } from "../../client/reply.ts";
-import { logRunsPath } from "../../protocol/log-runs.ts";
-import { overviewPath } from "../../protocol/telemetry/overview.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { successBody } from "#client/reply.ts";
+import { logRunsPath } from "#protocol/log-runs.ts";
+import { overviewPath } from "#protocol/telemetry/overview.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import type { CliActions, FleetConnection } from "../cli-actions.ts";
 import { ServedKinds } from "./served-kinds.ts";
 

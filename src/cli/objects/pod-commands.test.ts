@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../test/support/cli/bramble-command.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 it.each(["web-0", "pod/web-0"])("exec %s runs the command in that pod", async (word) => {
   const exec = vi.fn(async () => 0);

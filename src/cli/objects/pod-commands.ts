@@ -1,9 +1,9 @@
 /** Registers the commands for boards' maintenance and for pods. */
 
 import { type Command, Option } from "commander";
-import { podResource } from "../../api/kinds/pod.ts";
-import { isMissing, isNotFound } from "../../client/refusal.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isMissing, isNotFound } from "#client/refusal.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type BoardChoice, hasBoardChoice } from "../board-choice.ts";
 import type { CliActions } from "../cli-actions.ts";
 import { podNameOf } from "../local/local-session.ts";

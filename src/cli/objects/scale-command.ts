@@ -1,6 +1,6 @@
 /** `bramble scale` sets a workload's number of pods; `bramble autoscale` lets the fleet choose it. */
 
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findTarget, findWorkloadTargets, requireOneEach, type WorkloadNeed } from "./application-targets.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import { formatObjectName, type ObjectSession } from "./object-session.ts";

@@ -1,7 +1,7 @@
 /** Finds the objects that a command names, selects with `-l`, or takes with `--all`. */
 
-import { parsePlainList } from "../../api/requests/plain-objects.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findWorkloadTargets } from "./application-targets.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";

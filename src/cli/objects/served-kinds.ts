@@ -1,9 +1,9 @@
 /** The kinds that the fleet serves, and the kind that a name on the command line refers to. */
 
-import type { ServedKind } from "../../api/requests/kind-finder.ts";
-import { unservedKindError } from "../../api/rules/manifests/unserved-kind.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { nearestWord } from "../../lib/nearest-word.ts";
+import type { ServedKind } from "#api/requests/kind-finder.ts";
+import { unservedKindError } from "#api/rules/manifests/unserved-kind.ts";
+import { UsageError } from "#lib/errors.ts";
+import { nearestWord } from "#lib/nearest-word.ts";
 
 export type { ServedKind };
 

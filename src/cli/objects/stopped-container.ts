@@ -1,4 +1,4 @@
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 
 /** For `catch`: adds cause and remedy to the kubelet's words for a container that does not run. Always throws. */
 export function explainStoppedContainer(error: unknown): never {

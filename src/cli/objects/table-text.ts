@@ -1,5 +1,5 @@
 /** Tables of the API as text. */
-import { JsonFields } from "../../lib/json-fields.ts";
+import { JsonFields } from "#lib/json-fields.ts";
 import { textTable } from "../output.ts";
 
 export interface ShownTable {

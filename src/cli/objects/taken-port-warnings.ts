@@ -1,16 +1,16 @@
 /** Warns after an apply if boards leave ports of the applied objects to other programs. */
 import { z } from "zod";
-import { serviceResource } from "../../api/kinds/service.ts";
-import { parsePlainList } from "../../api/requests/plain-objects.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
 import {
   formatPorts,
   portTakenError,
   portTakenRemedy,
   type TakenPort,
   takenPortsReport,
-} from "../../api/services/taken-ports.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import { sameJson } from "../../lib/same-json.ts";
+} from "#api/services/taken-ports.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { ObjectSession } from "./object-session.ts";
 import type { PlainObject } from "./plain-object.ts";
 

@@ -1,5 +1,5 @@
 /** Parses the objects that a command names: `pods`, `pod web-0`, `pod/web-0 node/b1`, `pods,nodes -l app=web`. */
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { ServedKind, ServedKinds } from "./served-kinds.ts";
 
 export interface Target {

@@ -1,8 +1,8 @@
 /** `bramble top`: the current CPU and memory use of boards and pods, and the boards' disks and temperatures. */
 import { z } from "zod";
-import { quantityMilliValue, quantityValue } from "../../api/meta/quantity.ts";
-import { parsePlainList } from "../../api/requests/plain-objects.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { quantityMilliValue, quantityValue } from "#api/meta/quantity.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { UsageError } from "#lib/errors.ts";
 import { formatTemperature, formatUsedShare, readBoardList } from "../board-measurements.ts";
 import { textTable } from "../output.ts";
 import { findApplicationWord, isPartOf } from "./named-application.ts";

@@ -1,6 +1,6 @@
 /** Registers `bramble port-forward` and `bramble cp`. */
 import type { Command } from "commander";
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { CliActions, CliContext, CopyRequest, PodPath } from "../cli-actions.ts";
 import { type Flags, namespacedCommand, sessionOpener } from "./object-options.ts";
 import { explainStoppedContainer } from "./stopped-container.ts";

@@ -1,9 +1,9 @@
 /** `bramble wait`: waits until objects have a condition, or are gone. */
 
 import { z } from "zod";
-import { successBody } from "../../client/reply.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { poll } from "../../lib/poll.ts";
+import { successBody } from "#client/reply.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import { anyWorkload, findWorkloadTargets, type WorkloadNeed } from "./application-targets.ts";
 import { formatObjectName, type ObjectSession } from "./object-session.ts";
 import { parsePlainObject } from "./plain-object.ts";

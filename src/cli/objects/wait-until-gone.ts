@@ -1,16 +1,16 @@
 /** The wait of `bramble delete`. It says what it waits for, and does not wait for a board that is away. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { claimsOfPod } from "../../api/pod-claims.ts";
-import { checkBoardsEveryMs, EndingPods, findUnheardBoards } from "../../api/requests/ending-pods.ts";
-import { listObjects } from "../../api/requests/plain-objects.ts";
-import { podOwner } from "../../api/rules/pod-owner.ts";
-import { describeUnheardBoards, describeWaitForWriters, listBoardsOfPods } from "../../api/rules/unheard-boards.ts";
-import { httpStatus, ignoreStatus } from "../../api/send-request.ts";
-import { successBody } from "../../client/reply.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { toOneLine } from "../../lib/one-line.ts";
-import { poll } from "../../lib/poll.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { checkBoardsEveryMs, EndingPods, findUnheardBoards } from "#api/requests/ending-pods.ts";
+import { listObjects } from "#api/requests/plain-objects.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { describeUnheardBoards, describeWaitForWriters, listBoardsOfPods } from "#api/rules/unheard-boards.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { successBody } from "#client/reply.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { poll } from "#lib/poll.ts";
 import type { ObjectSession } from "./object-session.ts";
 import { type PlainObject, parsePlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";

@@ -1,7 +1,7 @@
 /** The watch behind `--watch`. */
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiRequest, ApiWatchEvent } from "../../api/exchange.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiRequest, ApiWatchEvent } from "#api/exchange.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { ObjectSession } from "./object-session.ts";
 
 /** Yields each change until the user interrupts the command. Throws if the watch ends before that. */

@@ -1,8 +1,8 @@
 /** Lets commands work for the users of one namespace, who may not read volumes, boards or backups of the whole fleet. */
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiReply, ApiTransport } from "../../api/exchange.ts";
-import { sharePath } from "../../protocol/namespace-share.ts";
-import { type Overview, overviewOfNamespace } from "../../protocol/telemetry/overview.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply, ApiTransport } from "#api/exchange.ts";
+import { sharePath } from "#protocol/namespace-share.ts";
+import { type Overview, overviewOfNamespace } from "#protocol/telemetry/overview.ts";
 import type { CliActions, CliContext } from "../cli-actions.ts";
 import type { PlaceFlags } from "./object-options.ts";
 

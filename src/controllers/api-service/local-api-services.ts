@@ -1,9 +1,9 @@
 /** Plans the APIServices of the APIs that the API server itself serves, which tools list to see what a cluster offers. */
 
-import type { KindTable } from "../../api/kind-table.ts";
-import type { CustomResourceDefinition } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
-import type { ApiService } from "../../api/kinds/apiregistration/api-service.ts";
-import { isConditionTrue } from "../../api/meta/condition.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import type { CustomResourceDefinition } from "#api/kinds/apiextensions/custom-resource-definition.ts";
+import type { ApiService } from "#api/kinds/apiregistration/api-service.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
 
 /** The label of automatically managed APIServices: `onstart` for built-in kinds, `true` for custom kinds. */
 const managedLabel = "kube-aggregator.kubernetes.io/automanaged";

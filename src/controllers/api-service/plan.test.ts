@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { customResourceDefinitionResource } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
-import { type ApiService, apiServiceResource } from "../../api/kinds/apiregistration/api-service.ts";
-import { endpointsResource } from "../../api/kinds/endpoints.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
-import { parseOrRefuse } from "../../api/parse-object.ts";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { customResourceDefinitionResource } from "#api/kinds/apiextensions/custom-resource-definition.ts";
+import { type ApiService, apiServiceResource } from "#api/kinds/apiregistration/api-service.ts";
+import { endpointsResource } from "#api/kinds/endpoints.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { planLocalApiServices } from "./local-api-services.ts";
 import { checkApiServiceAvailability } from "./plan.ts";
 

@@ -1,14 +1,10 @@
 /** Decides whether an aggregated API is available, with Kubernetes' reasons and messages. Pure. */
 
-import type { KindTable } from "../../api/kind-table.ts";
-import {
-  type ApiService,
-  type ApiServiceCondition,
-  localCondition,
-} from "../../api/kinds/apiregistration/api-service.ts";
-import type { Endpoints } from "../../api/kinds/endpoints.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import { findCondition } from "../../api/meta/condition.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import { type ApiService, type ApiServiceCondition, localCondition } from "#api/kinds/apiregistration/api-service.ts";
+import type { Endpoints } from "#api/kinds/endpoints.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { findCondition } from "#api/meta/condition.ts";
 
 export interface ExtensionFacts {
   readonly service: Service | undefined;

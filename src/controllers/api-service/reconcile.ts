@@ -3,27 +3,27 @@
  * the ConfigMap with which extension servers authenticate the API server.
  */
 
-import type { KindTable } from "../../api/kind-table.ts";
-import { customResourceDefinitionResource } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import { customResourceDefinitionResource } from "#api/kinds/apiextensions/custom-resource-definition.ts";
 import {
   type ApiService,
   type ApiServiceCondition,
   apiServiceResource,
-} from "../../api/kinds/apiregistration/api-service.ts";
-import { configMapResource } from "../../api/kinds/config-map.ts";
-import { endpointsResource } from "../../api/kinds/endpoints.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
-import { withCondition } from "../../api/meta/condition.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { extensionAuthenticationConfigMap } from "../../api/rules/extension-authentication.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
-import { objectKey } from "../../client/object-cache.ts";
-import { successBody } from "../../client/reply.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
-import { sameJson } from "../../lib/same-json.ts";
+} from "#api/kinds/apiregistration/api-service.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { endpointsResource } from "#api/kinds/endpoints.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { extensionAuthenticationConfigMap } from "#api/rules/extension-authentication.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { successBody } from "#client/reply.ts";
+import { messageOf } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { planLocalApiServices } from "./local-api-services.ts";
 import { checkApiServiceAvailability, failedDiscoveryCondition, hasConditionChanged, passedCondition } from "./plan.ts";
 

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import {
   type CertificateSigningRequest,
   certificateSigningRequestResource,
-} from "../../api/kinds/certificates/certificate-signing-request.ts";
+} from "#api/kinds/certificates/certificate-signing-request.ts";
 import { clientSigner, planSigning } from "./plan.ts";
 
 const created = "2026-01-01T00:00:00Z";

@@ -1,9 +1,9 @@
 /**
  * Decides what to do with a request for a client certificate: sign it once it is approved, and delete it after a while.
  */
-import type { CertificateSigningRequest } from "../../api/kinds/certificates/certificate-signing-request.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
+import type { CertificateSigningRequest } from "#api/kinds/certificates/certificate-signing-request.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 
 export type SigningStep =
   | { readonly step: "sign" }

@@ -2,13 +2,13 @@
 import {
   type CertificateSigningRequest,
   certificateSigningRequestResource,
-} from "../../api/kinds/certificates/certificate-signing-request.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController } from "../../client/define-controller.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { TerminalError } from "../../lib/errors.ts";
+} from "#api/kinds/certificates/certificate-signing-request.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController } from "#client/define-controller.ts";
+import { epochMs } from "#lib/dates.ts";
+import { TerminalError } from "#lib/errors.ts";
 import { planSigning } from "./plan.ts";
 
 /** Signs client certificates with the fleet's CA. Requests and certificates are base64-encoded PEM. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { ClusterRole } from "../../api/kinds/rbac/cluster-role.ts";
+import type { ClusterRole } from "#api/kinds/rbac/cluster-role.ts";
 import { planAggregation } from "./plan.ts";
 
 const apiVersion = "rbac.authorization.k8s.io/v1";

@@ -2,10 +2,10 @@
  * Computes the rules of aggregated ClusterRoles such as `view`, `edit` and `admin` from the roles that they select by
  * label.
  */
-import type { ClusterRole } from "../../api/kinds/rbac/cluster-role.ts";
-import type { PolicyRule } from "../../api/kinds/rbac/policy-rule.ts";
-import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { ClusterRole } from "#api/kinds/rbac/cluster-role.ts";
+import type { PolicyRule } from "#api/kinds/rbac/policy-rule.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 /** The rules that `role` should have; undefined if it already has them, or is not aggregated. */
 export function planAggregation(role: ClusterRole, all: Iterable<ClusterRole>): readonly PolicyRule[] | undefined {

@@ -1,8 +1,8 @@
 /** Updates the rules of aggregated ClusterRoles whenever a role changes. */
-import { clusterRoleResource } from "../../api/kinds/rbac/cluster-role.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
+import { clusterRoleResource } from "#api/kinds/rbac/cluster-role.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
 import { planAggregation } from "./plan.ts";
 
 export function clusterRoleAggregationController(context: ControllerContext): Controller {

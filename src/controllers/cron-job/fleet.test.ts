@@ -1,13 +1,13 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { SmallFleet } from "../../../test/support/boards/small-fleet.ts";
-import { makeCronJob } from "../../../test/support/client/objects.ts";
-import { type CronJob, cronJobResource } from "../../api/kinds/batch/cron-job.ts";
-import { jobResource } from "../../api/kinds/batch/job.ts";
-import { eventResource } from "../../api/kinds/event.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
-import { seededRandom } from "../../lib/random.ts";
+import { type CronJob, cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { seededRandom } from "#lib/random.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeCronJob } from "#test/support/client/objects.ts";
 import { buildScheduledJob, scheduledTimeMs } from "./owned-jobs.ts";
 
 const tick = { namespace: "default", name: "tick" };

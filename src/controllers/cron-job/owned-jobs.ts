@@ -1,11 +1,11 @@
 /** Reads the state of a CronJob from its Jobs. */
-import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
-import type { Job } from "../../api/kinds/batch/job.ts";
-import { isConditionTrue } from "../../api/meta/condition.ts";
-import { formatTime, parseTime } from "../../api/meta/time.ts";
-import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
-import { isFromFuture } from "../../lib/dates.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { CronJob } from "#api/kinds/batch/cron-job.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import { isFromFuture } from "#lib/dates.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { controllerReference } from "../pod-from-template.ts";
 
 const scheduledKey = "batch.kubernetes.io/cronjob-scheduled-timestamp";

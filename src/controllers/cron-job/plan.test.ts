@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { makeCronJob, makeJob, makePod } from "../../../test/support/client/objects.ts";
-import type { Job } from "../../api/kinds/batch/job.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { makeCronJob, makeJob, makePod } from "#test/support/client/objects.ts";
 import { controllerReference } from "../pod-from-template.ts";
 import { buildScheduledJob } from "./owned-jobs.ts";
 import { planCronJob } from "./plan.ts";

@@ -1,13 +1,13 @@
 /** Decides the next step of a CronJob. Pure: the same snapshot always yields the same step. */
-import { type CronJob, unknownDateCause } from "../../api/kinds/batch/cron-job.ts";
-import { parseCronSchedule } from "../../api/kinds/batch/cron-schedule.ts";
-import type { Job } from "../../api/kinds/batch/job.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { nextRunTime, pastRuns } from "../../api/rules/cron-job/schedule-times.ts";
-import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
-import type { EventDetails } from "../../client/event-recorder.ts";
-import { isFromFuture } from "../../lib/dates.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { type CronJob, unknownDateCause } from "#api/kinds/batch/cron-job.ts";
+import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { nextRunTime, pastRuns } from "#api/rules/cron-job/schedule-times.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import type { EventDetails } from "#client/event-recorder.ts";
+import { isFromFuture } from "#lib/dates.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { isActive, jobsBeyondHistoryLimit, scheduledTimeMs } from "./owned-jobs.ts";
 import { awaitDate, keepSkippedRuns, lastSkippedMs, withSkippedRuns } from "./skipped-runs.ts";
 import { nextStatus } from "./status.ts";

@@ -1,6 +1,6 @@
 /** Counts the runs that a CronJob skips, in its status. Pure. */
-import { type CronJob, unknownDateCause } from "../../api/kinds/batch/cron-job.ts";
-import { formatTime, parseTime } from "../../api/meta/time.ts";
+import { type CronJob, unknownDateCause } from "#api/kinds/batch/cron-job.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
 
 type Status = CronJob["status"];
 

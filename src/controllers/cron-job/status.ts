@@ -1,9 +1,9 @@
 /** Computes a CronJob's status from its Jobs. The times in the status remain after the Jobs are deleted. */
-import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
-import type { Job } from "../../api/kinds/batch/job.ts";
-import { formatTime, parseTime } from "../../api/meta/time.ts";
-import type { EventDetails } from "../../client/event-recorder.ts";
-import { isFromFuture } from "../../lib/dates.ts";
+import type { CronJob } from "#api/kinds/batch/cron-job.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import type { EventDetails } from "#client/event-recorder.ts";
+import { isFromFuture } from "#lib/dates.ts";
 import { hasFailed, hasSucceeded, isActive, scheduledTimeMs } from "./owned-jobs.ts";
 
 /** After the clock went back by up to this, no time runs twice. After a larger step, the schedule goes on at once. */

@@ -1,10 +1,10 @@
 /** Finds the runs of a CronJob that cannot start. Further runs would pile up behind them, and all start together. Pure. */
-import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
-import type { Job } from "../../api/kinds/batch/job.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { CronJob } from "#api/kinds/batch/cron-job.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { isManagedElsewhere } from "../job/plan.ts";
 import { isActive, scheduledTimeMs } from "./owned-jobs.ts";
 

@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import {
   type CustomResourceDefinition,
   customResourceDefinitionResource,
-} from "../../api/kinds/apiextensions/custom-resource-definition.ts";
-import { parseOrRefuse } from "../../api/parse-object.ts";
+} from "#api/kinds/apiextensions/custom-resource-definition.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
 import { planDefinition } from "./plan.ts";
 
 const now = "2026-01-02T03:04:05Z";

@@ -2,9 +2,9 @@
  * Decides the next step for a CustomResourceDefinition: accept its names, and delete its objects before the definition
  * itself.
  */
-import type { CustomResourceDefinition } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
-import { findCondition, isConditionTrue, withCondition } from "../../api/meta/condition.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { CustomResourceDefinition } from "#api/kinds/apiextensions/custom-resource-definition.ts";
+import { findCondition, isConditionTrue, withCondition } from "#api/meta/condition.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 /** The finalizer that keeps a definition while objects of its kind exist. */
 const cleanupFinalizer = "customresourcecleanup.apiextensions.k8s.io";

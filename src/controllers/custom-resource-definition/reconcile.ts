@@ -1,18 +1,18 @@
 /**
  * Accepts the names of custom kinds so that they are served, and deletes the objects of a kind before its definition.
  */
-import { mainResource } from "../../api/custom/custom-resources.ts";
+import { mainResource } from "#api/custom/custom-resources.ts";
 import {
   type CustomResourceDefinition,
   customResourceDefinitionResource,
-} from "../../api/kinds/apiextensions/custom-resource-definition.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
-import { sameJson } from "../../lib/same-json.ts";
+} from "#api/kinds/apiextensions/custom-resource-definition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { messageOf } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { planDefinition, withTerminatingCondition } from "./plan.ts";
 
 const writesMax = 16;

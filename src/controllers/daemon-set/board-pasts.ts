@@ -4,14 +4,14 @@
  *
  * A board that works needs no record. The others are in the DaemonSet's status, which outlives pods and leaders.
  */
-import type { DaemonSetBoards } from "../../api/kinds/apps/daemon-set-boards.ts";
-import type { DaemonSetStatus } from "../../api/kinds/apps/daemon-set-spec.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isTerminating } from "../../api/kinds/pod-state.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
-import { brokenInMs, hasNeverWorked, isFailing, isUnreported, provenInMs } from "../../api/rules/pod-health.ts";
+import type { DaemonSetBoards } from "#api/kinds/apps/daemon-set-boards.ts";
+import type { DaemonSetStatus } from "#api/kinds/apps/daemon-set-spec.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { brokenInMs, hasNeverWorked, isFailing, isUnreported, provenInMs } from "#api/rules/pod-health.ts";
 import { availableInMs } from "../pod-availability.ts";
 import type { BoardView } from "./board-view.ts";
 

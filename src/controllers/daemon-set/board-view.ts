@@ -1,17 +1,17 @@
 /** What a DaemonSet has on each board, and the version that it should have there. Pure. */
 
-import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
-import { isNodeReady, type Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
-import { isConditionTrue } from "../../api/meta/condition.ts";
-import type { IntOrString } from "../../api/meta/int-or-string.ts";
-import { boardOfPod } from "../../api/rules/daemon-set/board-of-pod.ts";
-import { decidePlacement, type Placement } from "../../api/rules/daemon-set/placement.ts";
-import { hashLabel } from "../../api/rules/daemon-set/template-hash.ts";
-import { provenInMs } from "../../api/rules/pod-health.ts";
-import { memoize } from "../../lib/memoize.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import type { IntOrString } from "#api/meta/int-or-string.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { decidePlacement, type Placement } from "#api/rules/daemon-set/placement.ts";
+import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
+import { provenInMs } from "#api/rules/pod-health.ts";
+import { memoize } from "#lib/memoize.ts";
 import { availableInMs } from "../pod-availability.ts";
 
 export interface BoardView {

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { SmallFleet } from "../../../test/support/boards/small-fleet.ts";
-import { daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { findCondition } from "../../api/meta/condition.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 
 let fleet: SmallFleet;
 beforeEach(async () => {

@@ -1,12 +1,12 @@
 import { afterEach, expect, it } from "vitest";
-import { SmallFleet } from "../../../test/support/boards/small-fleet.ts";
-import { makeDaemonSet } from "../../../test/support/client/objects.ts";
-import { controllerRevisionResource } from "../../api/kinds/apps/controller-revision.ts";
-import { daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
-import { eventResource } from "../../api/kinds/event.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import { resourceQuotaResource } from "../../api/kinds/resource-quota.ts";
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { resourceQuotaResource } from "#api/kinds/resource-quota.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeDaemonSet } from "#test/support/client/objects.ts";
 
 const metadata = { name: "hello", namespace: "default" };
 let fleet: SmallFleet;

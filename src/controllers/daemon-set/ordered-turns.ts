@@ -1,7 +1,7 @@
 /** An old pod stays until the pods that its successor depends on are updated and ready on its board. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
-import { isSuccessorFault, type SuccessorWait } from "../../api/rules/successor-wait.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { isSuccessorFault, type SuccessorWait } from "#api/rules/successor-wait.ts";
 import type { Replacement } from "../replacement.ts";
 import type { SuccessorWaits } from "../successors.ts";
 import type { BoardView } from "./board-view.ts";

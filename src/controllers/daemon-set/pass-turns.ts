@@ -1,5 +1,5 @@
 /** Checks the successors of the boards whose turn it is. A board whose successor could not start passes its turn on. */
-import type { SuccessorWait } from "../../api/rules/successor-wait.ts";
+import type { SuccessorWait } from "#api/rules/successor-wait.ts";
 import type { Replacement } from "../replacement.ts";
 import type { SuccessorWaits } from "../successors.ts";
 import type { BoardView } from "./board-view.ts";

@@ -1,4 +1,4 @@
-import { versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
 import { boardBrokenInMs, type Pasts } from "./board-pasts.ts";
 import type { BoardView } from "./board-view.ts";
 import { isOutdated } from "./rollout.ts";

@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { makeDaemonSet, makeNode, makePod, readyConditions } from "../../../test/support/client/objects.ts";
-import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { hashLabel, templateHash } from "../../api/rules/daemon-set/template-hash.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { hashLabel, templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { makeDaemonSet, makeNode, makePod, readyConditions } from "#test/support/client/objects.ts";
 import { type DaemonSetPlan, planDaemonSet } from "./plan.ts";
 import { podForBoard } from "./pod-for-board.ts";
 

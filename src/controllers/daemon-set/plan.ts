@@ -1,15 +1,15 @@
 /** One pod per matching board, replaced board by board. Pure: the same snapshot always yields the same plan. */
 
-import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
-import type { DaemonSetStatus } from "../../api/kinds/apps/daemon-set-spec.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
-import { templateHash } from "../../api/rules/daemon-set/template-hash.ts";
-import { endsWritersFirst } from "../../api/rules/one-writer.ts";
-import type { SuccessorWait } from "../../api/rules/successor-wait.ts";
-import { unreachable } from "../../lib/assert.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { DaemonSetStatus } from "#api/kinds/apps/daemon-set-spec.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { endsWritersFirst } from "#api/rules/one-writer.ts";
+import type { SuccessorWait } from "#api/rules/successor-wait.ts";
+import { unreachable } from "#lib/assert.ts";
 import { judgePasts, listBrokenBefore, type Pasts, readPasts, withTurnsBegun } from "./board-pasts.ts";
 import {
   type BoardView,

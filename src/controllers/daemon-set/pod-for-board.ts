@@ -2,13 +2,13 @@
  * The pod that a DaemonSet runs on a board: its template, with a node affinity for that board, that board's own claims,
  * and the tolerations of daemon pods.
  */
-import type { Affinity } from "../../api/kinds/affinity.ts";
-import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
-import type { NodeSelectorTerm } from "../../api/kinds/node-selector.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { daemonPodTolerations } from "../../api/rules/daemon-set/daemon-tolerations.ts";
-import { hashLabel } from "../../api/rules/daemon-set/template-hash.ts";
-import { readPerBoardVolumes, withClaimsOfBoard } from "../../api/rules/volumes/per-board-claims.ts";
+import type { Affinity } from "#api/kinds/affinity.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { NodeSelectorTerm } from "#api/kinds/node-selector.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { daemonPodTolerations } from "#api/rules/daemon-set/daemon-tolerations.ts";
+import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
+import { readPerBoardVolumes, withClaimsOfBoard } from "#api/rules/volumes/per-board-claims.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
 
 /** The pod of `set` for the board `nodeName`. Its affinity lets the scheduler bind it only there. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { DaemonSetStatus } from "../../api/kinds/apps/daemon-set-spec.ts";
+import type { DaemonSetStatus } from "#api/kinds/apps/daemon-set-spec.ts";
 import { ProgressPace, progressEveryMs } from "./progress-pace.ts";
 
 const statusWith = (updated: number, more: Partial<DaemonSetStatus> = {}): DaemonSetStatus => ({

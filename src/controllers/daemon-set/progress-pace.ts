@@ -2,8 +2,8 @@
  * Limits how often a DaemonSet's status is written during a rollout. Each replaced pod changes the counts up to three
  * times, and each change would be a replicated write.
  */
-import type { DaemonSetStatus } from "../../api/kinds/apps/daemon-set-spec.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { DaemonSetStatus } from "#api/kinds/apps/daemon-set-spec.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 export const progressEveryMs = 1_000;
 

@@ -3,13 +3,13 @@
  * run an old and a new one.
  */
 
-import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodReady } from "../../api/kinds/pod-state.ts";
-import { type IntOrString, resolvePercent } from "../../api/meta/int-or-string.ts";
-import { versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
-import { brokenInMs, isUnreported, settledInMs } from "../../api/rules/pod-health.ts";
-import { isZeroAmount } from "../../api/validation/share.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { type IntOrString, resolvePercent } from "#api/meta/int-or-string.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { brokenInMs, isUnreported, settledInMs } from "#api/rules/pod-health.ts";
+import { isZeroAmount } from "#api/validation/share.ts";
 import { rolloutTimeoutMs } from "../boards-reached.ts";
 import { shortestWaitMs } from "../earliest.ts";
 import { chooseUnready, countTurns, listFailedAway, type Place } from "../unready-pods.ts";

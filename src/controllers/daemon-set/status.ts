@@ -1,8 +1,8 @@
 /** Computes the status of a DaemonSet, which `kubectl rollout status` reads. */
-import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
-import type { DaemonSetStatus } from "../../api/kinds/apps/daemon-set-spec.ts";
-import { isPodReady } from "../../api/kinds/pod-state.ts";
-import type { SuccessorWait } from "../../api/rules/successor-wait.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { DaemonSetStatus } from "#api/kinds/apps/daemon-set-spec.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import type { SuccessorWait } from "#api/rules/successor-wait.ts";
 import { withBoardsReachedCondition } from "../boards-reached.ts";
 import { type Pasts, recordPasts } from "./board-pasts.ts";
 import type { BoardView } from "./board-view.ts";

@@ -2,9 +2,9 @@
  * A board is stranded if an update has taken its working pod, and the version that it should now run cannot start there.
  * That happens when versions follow each other quickly. Such a board returns to the version that worked. Pure.
  */
-import { versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
-import { hasNeverWorked } from "../../api/rules/pod-health.ts";
-import type { SuccessorWait } from "../../api/rules/successor-wait.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { hasNeverWorked } from "#api/rules/pod-health.ts";
+import type { SuccessorWait } from "#api/rules/successor-wait.ts";
 import { boardBrokenInMs, type Pasts } from "./board-pasts.ts";
 import type { BoardView } from "./board-view.ts";
 

@@ -1,16 +1,16 @@
 /** Annotations of ReplicaSets that a Deployment writes, with the names that `kubectl` and other tools read. */
 
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import { lastAppliedAnnotation } from "../../api/meta/last-applied-annotation.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { containerOrderAnnotation } from "../../api/rules/container-order.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import { lastAppliedAnnotation } from "#api/meta/last-applied-annotation.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { containerOrderAnnotation } from "#api/rules/container-order.ts";
 import {
   changedByAnnotation,
   failureAnnotation,
   fateAnnotation,
   revisionHistoryKey,
   revisionKey,
-} from "../../api/rules/deployment/names.ts";
+} from "#api/rules/deployment/names.ts";
 
 /** The Deployment's number of replicas when the ReplicaSet got its size. */
 export const desiredReplicasKey = "deployment.kubernetes.io/desired-replicas";

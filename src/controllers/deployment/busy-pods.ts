@@ -1,8 +1,8 @@
 /** Which old pods a Deployment's next step stops, if some of them must stay because they are busy. Pure. */
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodActive } from "../../api/kinds/pod-state.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { controllerOf } from "#api/meta/owner.ts";
 import type { PlannedStops } from "../stop-checks.ts";
 import type { DeploymentPlan, DeploymentSnapshot } from "./plan.ts";
 import { splitCurrentAndOldSets } from "./revisions.ts";

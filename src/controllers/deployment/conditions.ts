@@ -1,7 +1,7 @@
 /** Conditions of a Deployment's status, with the reasons and messages of Kubernetes. */
-import type { Deployment, DeploymentStatus } from "../../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import { findCondition } from "../../api/meta/condition.ts";
+import type { Deployment, DeploymentStatus } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import { findCondition } from "#api/meta/condition.ts";
 import { rolloutLimits } from "./limits.ts";
 
 export type DeploymentCondition = NonNullable<DeploymentStatus["conditions"]>[number];

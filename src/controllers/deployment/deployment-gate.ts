@@ -1,4 +1,4 @@
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
 import type { WorkloadGate } from "../workload-gate.ts";
 import type { Sizes } from "./sizes.ts";
 

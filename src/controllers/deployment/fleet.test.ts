@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { SmallFleet } from "../../../test/support/boards/small-fleet.ts";
-import { makeDeployment, makeReplicaSet } from "../../../test/support/client/objects.ts";
-import { deploymentResource } from "../../api/kinds/apps/deployment.ts";
-import { replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
-import { eventResource } from "../../api/kinds/event.ts";
-import { podResource } from "../../api/kinds/pod.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeDeployment, makeReplicaSet } from "#test/support/client/objects.ts";
 
 const web = { namespace: "default", name: "web" };
 const image = (name: string) => ({ spec: { template: { spec: { containers: [{ name: "main", image: name }] } } } });

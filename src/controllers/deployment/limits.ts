@@ -1,6 +1,6 @@
 /** How many pods an update may add or take away. */
-import type { Deployment } from "../../api/kinds/apps/deployment.ts";
-import { resolvePercent } from "../../api/meta/int-or-string.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import { resolvePercent } from "#api/meta/int-or-string.ts";
 
 export interface RolloutLimits {
   /** Number of pods allowed beyond the desired number. */

@@ -1,8 +1,8 @@
 /** Creates the ReplicaSet for a Deployment's new template. */
-import type { Deployment } from "../../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import { templateHashLabel } from "../../api/rules/deployment/names.ts";
-import { hashName } from "../../lib/hash-name.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import { templateHashLabel } from "#api/rules/deployment/names.ts";
+import { hashName } from "#lib/hash-name.ts";
 import { controllerReference } from "../pod-from-template.ts";
 import { canonicalTemplateText } from "./template-text.ts";
 

@@ -1,8 +1,8 @@
 /** Whether pods of earlier templates may still run: the strategy `Recreate` waits for their end. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { isFromFuture } from "../../lib/dates.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { isFromFuture } from "#lib/dates.ts";
 
 export interface OldPods {
   readonly mayRun: boolean;

@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { makeDeployment } from "../../../test/support/client/objects.ts";
-import { imageOf, ModelRollout } from "../../../test/support/controllers/deployment/model-rollout.ts";
-import type { Deployment } from "../../api/kinds/apps/deployment.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { revisionHistoryKey, revisionKey } from "../../api/rules/deployment/names.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { revisionHistoryKey, revisionKey } from "#api/rules/deployment/names.ts";
+import { makeDeployment } from "#test/support/client/objects.ts";
+import { imageOf, ModelRollout } from "#test/support/controllers/deployment/model-rollout.ts";
 import { rolloutLimits } from "./limits.ts";
 
 const rolling = (maxSurge: number | string, maxUnavailable: number | string) => ({

@@ -1,10 +1,10 @@
 /** Decides the next change of a Deployment's ReplicaSets. Pure: the same snapshot always yields the same plan. */
 
-import type { Deployment, DeploymentStatus } from "../../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import { revisionKey } from "../../api/rules/deployment/names.ts";
+import type { Deployment, DeploymentStatus } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { revisionKey } from "#api/rules/deployment/names.ts";
 import { shortestWaitMs } from "../earliest.ts";
 import type { DeploymentGate } from "./deployment-gate.ts";
 import { newReplicaSet } from "./new-replica-set.ts";

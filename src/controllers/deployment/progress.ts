@@ -1,7 +1,7 @@
 /** Computes the condition `Progressing`: whether a rollout makes progress. */
-import type { Deployment, DeploymentStatus } from "../../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import { findCondition } from "../../api/meta/condition.ts";
+import type { Deployment, DeploymentStatus } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import { findCondition } from "#api/meta/condition.ts";
 import type { Fact } from "./conditions.ts";
 
 /** The value of `progressDeadlineSeconds` that means no deadline. */

@@ -2,17 +2,17 @@
  * Changes of pods and nodes that wake a Deployment with the strategy `Recreate`: it waits until its old pods have ended,
  * but not for pods of nodes that are away. A Deployment that writes lasting data may do so under any strategy.
  */
-import type { Deployment } from "../../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import { isNodeReady, type Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { listWrittenData } from "../../api/rules/one-writer.ts";
-import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
-import { controllerKey, type Watch, watch } from "../../client/define-controller.ts";
-import type { Informer } from "../../client/informer.ts";
-import { objectKey } from "../../client/object-cache.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { listWrittenData } from "#api/rules/one-writer.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { controllerKey, type Watch, watch } from "#client/define-controller.ts";
+import type { Informer } from "#client/informer.ts";
+import { objectKey } from "#client/object-cache.ts";
 
 export interface Followed {
   readonly deployments: Informer<Deployment>;

@@ -1,6 +1,6 @@
 /** The working pods that a Deployment's next step ends before their successors run. Pure. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
 import { type Replacement, waitsForSuccessor } from "../replacement.ts";
 import { rolloutLimits } from "./limits.ts";

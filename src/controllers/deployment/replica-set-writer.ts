@@ -1,16 +1,16 @@
 /**
  * Creates, scales and deletes the ReplicaSets of Deployments, and records the events that `kubectl describe` shows.
  */
-import type { Deployment } from "../../api/kinds/apps/deployment.ts";
-import { type ReplicaSet, replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
-import { revisionKey } from "../../api/rules/deployment/names.ts";
-import { nameRevisionManager } from "../../api/rules/revision-record.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
-import { objectKey } from "../../client/object-cache.ts";
-import { waitForDeletion } from "../../client/wait-for-deletion.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import { type ReplicaSet, replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { revisionKey } from "#api/rules/deployment/names.ts";
+import { nameRevisionManager } from "#api/rules/revision-record.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { waitForDeletion } from "#client/wait-for-deletion.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import { indexByControllerUid } from "../indexes.ts";
 import { splitCurrentAndOldSets } from "./revisions.ts";
 import type { SetChange } from "./set-changes.ts";

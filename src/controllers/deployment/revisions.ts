@@ -1,8 +1,8 @@
 /** Revision numbers of a Deployment's ReplicaSets, and the old sets that are kept for a rollback. */
-import type { Deployment } from "../../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import type { ObjectMeta } from "../../api/meta/object-meta.ts";
-import { revisionHistoryKey, revisionKey } from "../../api/rules/deployment/names.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { revisionHistoryKey, revisionKey } from "#api/rules/deployment/names.ts";
 import { revisionOf } from "./annotations.ts";
 import { isScaledToZero } from "./sizes.ts";
 import { canonicalTemplateText } from "./template-text.ts";

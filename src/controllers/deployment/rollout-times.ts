@@ -1,6 +1,6 @@
 /** Tracks in memory when each rollout last made progress, and when its status was last written. */
-import type { DeploymentStatus } from "../../api/kinds/apps/deployment.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { DeploymentStatus } from "#api/kinds/apps/deployment.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { DeploymentPlan } from "./plan.ts";
 
 /** The minimum time between status updates that change only pod counts: each one writes to every voter's disk. */

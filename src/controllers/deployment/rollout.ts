@@ -1,9 +1,9 @@
 /** Computes the next sizes of the ReplicaSets during a rollout, from their sizes and available pods. */
 
-import type { Deployment } from "../../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
 import { rolloutLimits } from "./limits.ts";
 import { availablePods, currentSizes, type Sizes, sum } from "./sizes.ts";
 

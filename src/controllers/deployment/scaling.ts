@@ -1,6 +1,6 @@
 /** Computes the sizes of the ReplicaSets after `replicas` was changed. The rollout pauses for this step. */
-import type { Deployment } from "../../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
 import { desiredReplicasKey, maxReplicasKey, readCountAnnotation } from "./annotations.ts";
 import { rolloutLimits } from "./limits.ts";
 import { availablePods, currentSizes, type Sizes, sum } from "./sizes.ts";

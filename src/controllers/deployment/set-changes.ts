@@ -1,6 +1,6 @@
 /** Computes what to write to a Deployment's ReplicaSets: their sizes, and the annotations that record them. */
-import type { Deployment } from "../../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
 import { desiredReplicasKey, inheritedAnnotations, maxReplicasKey } from "./annotations.ts";
 import { rolloutLimits } from "./limits.ts";
 import { latestRevisionAnnotations } from "./revisions.ts";

@@ -1,5 +1,5 @@
 /** The current and the desired number of pods of each ReplicaSet of a Deployment. */
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
 
 /** The number of replicas for each ReplicaSet. */
 export type Sizes = ReadonlyMap<ReplicaSet, number>;

@@ -1,8 +1,8 @@
 /** Computes a Deployment's status: its numbers of pods and its conditions. */
-import type { Deployment, DeploymentStatus } from "../../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { formatTime } from "../../api/meta/time.ts";
+import type { Deployment, DeploymentStatus } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
 import {
   availableCondition,
   type DeploymentCondition,

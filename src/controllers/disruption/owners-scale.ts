@@ -1,10 +1,10 @@
 /** Reads the desired number of pods from the `scale` subresource of the objects that control them. */
-import { replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { OwnerReference } from "../../api/meta/object-meta.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import { findScale } from "../../client/find-scale.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { OwnerReference } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { findScale } from "#client/find-scale.ts";
 import type { Scale } from "./plan.ts";
 
 /** Sums the desired replicas of the pods' controllers. Returns `unknown` if one is missing, and throws on API errors. */

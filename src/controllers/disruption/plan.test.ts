@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { type PodDisruptionBudget, podDisruptionBudgetResource } from "../../api/kinds/policy/pod-disruption-budget.ts";
-import { parseOrRefuse } from "../../api/parse-object.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { type PodDisruptionBudget, podDisruptionBudgetResource } from "#api/kinds/policy/pod-disruption-budget.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
 import { planBudget, type Scale } from "./plan.ts";
 
 const now = "2030-01-01T00:10:00Z";

@@ -1,10 +1,10 @@
 /** Computes how many pods of a PodDisruptionBudget may be evicted. Pure; follows Kubernetes' disruption controller. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { PodDisruptionBudget } from "../../api/kinds/policy/pod-disruption-budget.ts";
-import { isConditionTrue, withCondition } from "../../api/meta/condition.ts";
-import { resolvePercent } from "../../api/meta/int-or-string.ts";
-import { formatTime, parseTime } from "../../api/meta/time.ts";
-import { isFromFuture } from "../../lib/dates.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodDisruptionBudget } from "#api/kinds/policy/pod-disruption-budget.ts";
+import { isConditionTrue, withCondition } from "#api/meta/condition.ts";
+import { resolvePercent } from "#api/meta/int-or-string.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import { isFromFuture } from "#lib/dates.ts";
 
 /** If a pod is not deleted within this time after its eviction was granted, it counts as healthy again. */
 const deletionMsMax = 120_000;

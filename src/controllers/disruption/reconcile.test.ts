@@ -1,11 +1,11 @@
 /** Budgets as `kubectl drain` meets them: through the API, with evictions that are charged and made good again. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import { SharedInformers } from "../../client/shared-informers.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
-import { systemClock } from "../../platform/host/system-clock.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { runControllers } from "../start-controllers.ts";
 import { disruptionController } from "./reconcile.ts";
 

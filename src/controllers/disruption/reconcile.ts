@@ -1,17 +1,17 @@
 /**
  * Updates the status of PodDisruptionBudgets: how many pods may be evicted. The eviction API counts that number down.
  */
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { isPodReady } from "../../api/kinds/pod-state.ts";
-import { type PodDisruptionBudget, podDisruptionBudgetResource } from "../../api/kinds/policy/pod-disruption-budget.ts";
-import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, oldAndNewObjects, watch } from "../../client/define-controller.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
-import { objectKey } from "../../client/object-cache.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { type PodDisruptionBudget, podDisruptionBudgetResource } from "#api/kinds/policy/pod-disruption-budget.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, oldAndNewObjects, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { epochMs } from "#lib/dates.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { indexByNamespace } from "../indexes.ts";
 import { sumOwnerReplicas } from "./owners-scale.ts";
 import { needsOwnerScale, planBudget, type Scale } from "./plan.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { makeService } from "../../../test/support/client/objects.ts";
-import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { endpointsResource } from "../../api/kinds/endpoints.ts";
+import { type EndpointSlice, endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { endpointsResource } from "#api/kinds/endpoints.ts";
+import { makeService } from "#test/support/client/objects.ts";
 import { planMirror } from "./plan.ts";
 
 const db = makeService("db", { spec: { selector: undefined } });

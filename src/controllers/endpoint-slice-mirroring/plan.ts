@@ -1,11 +1,11 @@
 /** Computes the EndpointSlices that mirror manually written Endpoints. */
 
-import type { Endpoint } from "../../api/kinds/discovery/endpoint.ts";
-import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
-import type { EndpointAddress, EndpointSubset, Endpoints } from "../../api/kinds/endpoints.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import { lastAppliedAnnotation } from "../../api/meta/last-applied-annotation.ts";
-import { hasSelector } from "../../api/services/service-endpoint.ts";
+import type { Endpoint } from "#api/kinds/discovery/endpoint.ts";
+import type { EndpointSlice } from "#api/kinds/discovery/endpoint-slice.ts";
+import type { EndpointAddress, EndpointSubset, Endpoints } from "#api/kinds/endpoints.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { lastAppliedAnnotation } from "#api/meta/last-applied-annotation.ts";
+import { hasSelector } from "#api/services/service-endpoint.ts";
 import { packSlices, type SliceContent } from "../endpoint-slice/pack.ts";
 import {
   isOwnedBy,

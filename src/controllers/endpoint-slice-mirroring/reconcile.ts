@@ -2,13 +2,13 @@
  * Copies Endpoints that a person wrote for a Service without a selector to EndpointSlices, because boards and DNS read
  * only those.
  */
-import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { endpointsResource } from "../../api/kinds/endpoints.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, oldAndNewObjects, watch } from "../../client/define-controller.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
+import { type EndpointSlice, endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { endpointsResource } from "#api/kinds/endpoints.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, oldAndNewObjects, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
 import { serviceKeyOfSlice } from "../endpoint-slice/slice-changes.ts";
 import { writeSlices } from "../endpoint-slice/write-slices.ts";
 import { managedByThis, planMirror } from "./plan.ts";

@@ -1,7 +1,7 @@
 /** Distributes endpoints over EndpointSlices so that a change touches few slices: each endpoint stays in its slice. */
-import type { Endpoint } from "../../api/kinds/discovery/endpoint.ts";
-import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { Endpoint } from "#api/kinds/discovery/endpoint.ts";
+import type { EndpointSlice } from "#api/kinds/discovery/endpoint-slice.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 export type SliceContent = Pick<EndpointSlice, "addressType" | "ports" | "endpoints">;
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { makePod, makeService, readyConditions } from "../../../test/support/client/objects.ts";
-import { endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
+import { endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { makePod, makeService, readyConditions } from "#test/support/client/objects.ts";
 import { type EndpointSlicePlan, planEndpointSlices } from "./plan.ts";
 
 const web = makeService("web", { spec: { ports: [{ port: 80, targetPort: "http" }] } });

@@ -1,9 +1,9 @@
 /** Computes the EndpointSlices of a Service with a selector, from its pods and their ports. */
-import type { Endpoint } from "../../api/kinds/discovery/endpoint.ts";
-import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import { findCondition } from "../../api/meta/condition.ts";
+import type { Endpoint } from "#api/kinds/discovery/endpoint.ts";
+import type { EndpointSlice } from "#api/kinds/discovery/endpoint-slice.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { findCondition } from "#api/meta/condition.ts";
 import {
   appProtocolOf,
   endpointAddress,
@@ -11,8 +11,8 @@ import {
   endpointPorts,
   endpointState,
   hasSelector,
-} from "../../api/services/service-endpoint.ts";
-import { sameJson } from "../../lib/same-json.ts";
+} from "#api/services/service-endpoint.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type PackedSlice, packSlices, type SliceContent } from "./pack.ts";
 import { isOwnedBy, planSliceChanges, type SliceChanges } from "./slice-changes.ts";
 

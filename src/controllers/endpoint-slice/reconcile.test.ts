@@ -1,12 +1,12 @@
 /** Endpoints of Services on a small fleet: from a board's word on a pod to what other boards and people read. */
 import { afterEach, describe, expect, it } from "vitest";
-import { SmallFleet } from "../../../test/support/boards/small-fleet.ts";
-import { makeDaemonSet, makeService } from "../../../test/support/client/objects.ts";
-import { daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
-import { endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { endpointsResource } from "../../api/kinds/endpoints.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { endpointsResource } from "#api/kinds/endpoints.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeDaemonSet, makeService } from "#test/support/client/objects.ts";
 
 const web = { namespace: "default", name: "web" };
 

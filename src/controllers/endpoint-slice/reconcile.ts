@@ -2,13 +2,13 @@
  * Keeps the EndpointSlices of every Service with a selector up to date. The boards derive their forwarding rules from
  * them.
  */
-import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { type Service, serviceResource } from "../../api/kinds/service.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, oldAndNewObjects, watch } from "../../client/define-controller.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
+import { type EndpointSlice, endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, oldAndNewObjects, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
 import { followSelectedPods } from "../selected-pods.ts";
 import { managedByThis, planEndpointSlices } from "./plan.ts";
 import { serviceKeyOfSlice } from "./slice-changes.ts";

@@ -1,9 +1,9 @@
 /** Compares the slices of one owner with their desired content, labels and annotations. */
-import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
-import type { ApiObject, ObjectMeta } from "../../api/meta/object-meta.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import { serviceNameLabel } from "../../api/services/service-endpoint.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { EndpointSlice } from "#api/kinds/discovery/endpoint-slice.ts";
+import type { ApiObject, ObjectMeta } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { serviceNameLabel } from "#api/services/service-endpoint.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { PackedSlice, SliceContent } from "./pack.ts";
 
 const managedByLabel = "endpointslice.kubernetes.io/managed-by";

@@ -1,8 +1,8 @@
 /** Writes changes of slices and waits until the cache shows them, so that the next reconcile does not repeat them. */
-import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { objectKey } from "../../client/object-cache.ts";
-import { waitForDeletion } from "../../client/wait-for-deletion.ts";
+import { type EndpointSlice, endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { waitForDeletion } from "#client/wait-for-deletion.ts";
 import type { SliceChanges } from "./slice-changes.ts";
 
 export async function writeSlices(

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { makePod, makeService, readyConditions } from "../../../test/support/client/objects.ts";
-import { type Endpoints, endpointsResource } from "../../api/kinds/endpoints.ts";
+import { type Endpoints, endpointsResource } from "#api/kinds/endpoints.ts";
+import { makePod, makeService, readyConditions } from "#test/support/client/objects.ts";
 import { planEndpoints } from "./plan.ts";
 import { truncateSubsets } from "./subsets.ts";
 

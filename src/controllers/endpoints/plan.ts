@@ -1,11 +1,11 @@
 /** Computes the Endpoints of a Service with a selector, for clients that do not read EndpointSlices. */
 
-import type { EndpointSubset, Endpoints } from "../../api/kinds/endpoints.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { managedByLabel, managedByThis } from "../../api/services/endpoints-labels.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { EndpointSubset, Endpoints } from "#api/kinds/endpoints.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { managedByLabel, managedByThis } from "#api/services/endpoints-labels.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { headlessLabel } from "../endpoint-slice/plan.ts";
 import { lastChangeAnnotation } from "../endpoint-slice/slice-changes.ts";
 import { buildSubsets, truncateSubsets } from "./subsets.ts";

@@ -3,17 +3,17 @@
  * wrote them.
  */
 
-import { type Endpoints, endpointsResource } from "../../api/kinds/endpoints.ts";
-import { type Service, serviceResource } from "../../api/kinds/service.ts";
-import { managedByLabel, managedByThis } from "../../api/services/endpoints-labels.ts";
-import { hasSelector } from "../../api/services/service-endpoint.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
-import { parseObjectKey } from "../../client/object-cache.ts";
-import { isAlreadyExists, isConflict, isNamespaceTerminating, isNotFound } from "../../client/refusal.ts";
-import { messageOf } from "../../lib/errors.ts";
+import { type Endpoints, endpointsResource } from "#api/kinds/endpoints.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import { managedByLabel, managedByThis } from "#api/services/endpoints-labels.ts";
+import { hasSelector } from "#api/services/service-endpoint.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { parseObjectKey } from "#client/object-cache.ts";
+import { isAlreadyExists, isConflict, isNamespaceTerminating, isNotFound } from "#client/refusal.ts";
+import { messageOf } from "#lib/errors.ts";
 import { followSelectedPods } from "../selected-pods.ts";
 import { planEndpoints } from "./plan.ts";
 

@@ -1,14 +1,14 @@
 /** Groups the addresses of a Service's pods into subsets with the same ports, as Endpoints list them. */
-import type { EndpointAddress, EndpointSubset } from "../../api/kinds/endpoints.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Service } from "../../api/kinds/service.ts";
+import type { EndpointAddress, EndpointSubset } from "#api/kinds/endpoints.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
 import {
   appProtocolOf,
   endpointAddress,
   endpointHostname,
   endpointPorts,
   endpointState,
-} from "../../api/services/service-endpoint.ts";
+} from "#api/services/service-endpoint.ts";
 
 type Port = NonNullable<EndpointSubset["ports"]>[number];
 

@@ -1,16 +1,16 @@
 /** Owners and dependents among the objects of all kinds, as far as the informers show them. */
-import { mainResource } from "../../api/custom/custom-resources.ts";
-import type { KindTable } from "../../api/kind-table.ts";
+import { mainResource } from "#api/custom/custom-resources.ts";
+import type { KindTable } from "#api/kind-table.ts";
 import {
   type CustomResourceDefinition,
   customResourceDefinitionResource,
-} from "../../api/kinds/apiextensions/custom-resource-definition.ts";
-import type { ApiObject, OwnerReference } from "../../api/meta/object-meta.ts";
-import { type AnyResource, qualifiedPlural } from "../../api/resource.ts";
-import type { Change, Informer } from "../../client/informer.ts";
-import type { Index } from "../../client/object-cache.ts";
-import { objectKey } from "../../client/object-cache.ts";
-import type { SharedInformers } from "../../client/shared-informers.ts";
+} from "#api/kinds/apiextensions/custom-resource-definition.ts";
+import type { ApiObject, OwnerReference } from "#api/meta/object-meta.ts";
+import { type AnyResource, qualifiedPlural } from "#api/resource.ts";
+import type { Change, Informer } from "#client/informer.ts";
+import type { Index } from "#client/object-cache.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 import { indexByOwnerUid } from "../indexes.ts";
 
 /** An object and its kind. */

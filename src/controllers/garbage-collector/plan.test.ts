@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { makeDaemonSet, makePod } from "../../../test/support/client/objects.ts";
+import { makeDaemonSet, makePod } from "#test/support/client/objects.ts";
 import { findFinalizerToRemove, type OwnerState, ownerState, planDependent } from "./plan.ts";
 
 const deletion = { deletionTimestamp: "2026-01-01T00:00:00Z" };

@@ -1,6 +1,6 @@
 /** Decides what happens to an object when its owners are deleted. */
-import type { DeleteOptions } from "../../api/meta/delete-options.ts";
-import type { ApiObject, OwnerReference } from "../../api/meta/object-meta.ts";
+import type { DeleteOptions } from "#api/meta/delete-options.ts";
+import type { ApiObject, OwnerReference } from "#api/meta/object-meta.ts";
 
 /** The fields that the garbage collector reads. */
 export type Collectable = Pick<ApiObject, "metadata">;

@@ -3,18 +3,18 @@
  * handled.
  */
 
-import type { KindTable } from "../../api/kind-table.ts";
-import { apiServiceResource } from "../../api/kinds/apiregistration/api-service.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import type { ApiObject, OwnerReference } from "../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../api/resource.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import { Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import type { Change } from "../../client/informer.ts";
-import { objectKey } from "../../client/object-cache.ts";
-import { waitForDeletion } from "../../client/wait-for-deletion.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import { apiServiceResource } from "#api/kinds/apiregistration/api-service.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { ApiObject, OwnerReference } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { Change } from "#client/informer.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { waitForDeletion } from "#client/wait-for-deletion.ts";
 import { discoverAggregatedKinds, isAggregated } from "../aggregated-kinds.ts";
 import { indexByNodeName } from "../indexes.ts";
 import { endsOnAwayBoard } from "../pod-gc/plan.ts";

@@ -1,7 +1,7 @@
 /** The conditions of an autoscaler, with Kubernetes' types, reasons and messages. */
-import type { HorizontalPodAutoscaler } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import { withCondition } from "../../api/meta/condition.ts";
-import { formatTime } from "../../api/meta/time.ts";
+import type { HorizontalPodAutoscaler } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import { withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
 
 export interface Fact {
   readonly type: "AbleToScale" | "ScalingActive" | "ScalingLimited";

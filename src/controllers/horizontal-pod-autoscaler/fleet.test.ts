@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { PodLoad } from "../../../test/support/boards/pod-load.ts";
-import { SmallFleet } from "../../../test/support/boards/small-fleet.ts";
-import { makeDeployment } from "../../../test/support/client/objects.ts";
-import { deploymentResource } from "../../api/kinds/apps/deployment.ts";
-import { autoscalerResource } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import { eventResource } from "../../api/kinds/event.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { autoscalerResource } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { PodLoad } from "#test/support/boards/pod-load.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeDeployment } from "#test/support/client/objects.ts";
 
 const web = { namespace: "default", name: "web" };
 const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiRequest } from "../../api/exchange.ts";
-import { autoscalerResource } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import { ApiClient } from "../../client/api-client.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { autoscalerResource } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import { ApiClient } from "#client/api-client.ts";
 import { measureMetrics } from "./measure.ts";
 
 const custom = "/apis/custom.metrics.k8s.io";

@@ -2,22 +2,22 @@
  * Reads the metrics of an autoscaler: the resource usage of its pods from their boards, and all others from the metrics
  * APIs of add-ons.
  */
-import type { HorizontalPodAutoscaler } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import type { MetricSpec } from "../../api/kinds/autoscaling/metric.ts";
-import { metricValuesSchema } from "../../api/kinds/metrics/metric-values.ts";
-import { type PodMetrics, podMetricsResource } from "../../api/kinds/metrics/pod-metrics.ts";
-import { apiGroupSchema } from "../../api/meta/api-resource-list.ts";
-import { quantityMilliValue } from "../../api/meta/quantity.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { qualifiedPlural } from "../../api/resource.ts";
-import { labelSelectorText } from "../../api/selectors/label-selector.ts";
-import { pathSegment } from "../../api/validation/names.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import { findKind } from "../../client/find-scale.ts";
-import { isNotFound } from "../../client/refusal.ts";
-import { successBody } from "../../client/reply.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { HorizontalPodAutoscaler } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import type { MetricSpec } from "#api/kinds/autoscaling/metric.ts";
+import { metricValuesSchema } from "#api/kinds/metrics/metric-values.ts";
+import { type PodMetrics, podMetricsResource } from "#api/kinds/metrics/pod-metrics.ts";
+import { apiGroupSchema } from "#api/meta/api-resource-list.ts";
+import { quantityMilliValue } from "#api/meta/quantity.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { qualifiedPlural } from "#api/resource.ts";
+import { labelSelectorText } from "#api/selectors/label-selector.ts";
+import { pathSegment } from "#api/validation/names.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { findKind } from "#client/find-scale.ts";
+import { isNotFound } from "#client/refusal.ts";
+import { successBody } from "#client/reply.ts";
+import { messageOf } from "#lib/errors.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Reading } from "./proposals.ts";
 import type { PodValue } from "./replicas-by-pods.ts";
 

@@ -1,11 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { makePod, readyConditions } from "../../../test/support/client/objects.ts";
-import {
-  autoscalerResource,
-  type HorizontalPodAutoscaler,
-} from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { findCondition } from "../../api/meta/condition.ts";
+import { autoscalerResource, type HorizontalPodAutoscaler } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { makePod, readyConditions } from "#test/support/client/objects.ts";
 import { type AutoscalerSnapshot, needsMetrics, planAfterFailedRescale, planAutoscaler } from "./plan.ts";
 import type { Reading } from "./proposals.ts";
 import { noHistory } from "./scaling-limits.ts";

@@ -1,7 +1,7 @@
 /** Decides the next number of replicas of an autoscaler's target, and the autoscaler's status and events. */
-import type { HorizontalPodAutoscaler } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { formatTime } from "../../api/meta/time.ts";
+import type { HorizontalPodAutoscaler } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { formatTime } from "#api/meta/time.ts";
 import { type Fact, withAutoscalerConditions } from "./conditions.ts";
 import { type Failure, type Proposal, proposeReplicas, type Reading } from "./proposals.ts";
 import {

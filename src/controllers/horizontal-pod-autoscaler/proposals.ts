@@ -1,10 +1,10 @@
 /** Computes the number of replicas that each metric asks for, and its entry in the status. */
-import type { HorizontalPodAutoscaler } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import type { MetricSpec, MetricStatus, MetricTarget, MetricValue } from "../../api/kinds/autoscaling/metric.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodReady } from "../../api/kinds/pod-state.ts";
-import { formatQuantity, quantityMilliValue } from "../../api/meta/quantity.ts";
-import { labelSelectorText } from "../../api/selectors/label-selector.ts";
+import type { HorizontalPodAutoscaler } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import type { MetricSpec, MetricStatus, MetricTarget, MetricValue } from "#api/kinds/autoscaling/metric.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { formatQuantity, quantityMilliValue } from "#api/meta/quantity.ts";
+import { labelSelectorText } from "#api/selectors/label-selector.ts";
 import { type PodValue, replicasForPodMetric, type TargetComparison } from "./replicas-by-pods.ts";
 import { compareAverage, compareUtilization, type Requested } from "./target-comparison.ts";
 import { isWithinTolerance, type Tolerance, toleranceOf } from "./tolerance.ts";

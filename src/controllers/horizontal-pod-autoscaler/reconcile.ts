@@ -2,22 +2,19 @@
  * Scales workloads by the metrics of their autoscalers every 15 seconds. Only boards that run pods of an autoscaler are
  * asked for their usage, so a fleet without autoscalers measures and sends nothing.
  */
-import { ApiError } from "../../api/api-error.ts";
-import {
-  autoscalerResource,
-  type HorizontalPodAutoscaler,
-} from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { type LabelRequirement, matchesRequirements } from "../../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
-import { type FoundScale, findScale, replaceScale } from "../../client/find-scale.ts";
-import type { Change } from "../../client/informer.ts";
-import { isConflict } from "../../client/refusal.ts";
-import { epochMs } from "../../lib/dates.ts";
+import { ApiError } from "#api/api-error.ts";
+import { autoscalerResource, type HorizontalPodAutoscaler } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { type LabelRequirement, matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { type FoundScale, findScale, replaceScale } from "#client/find-scale.ts";
+import type { Change } from "#client/informer.ts";
+import { isConflict } from "#client/refusal.ts";
+import { epochMs } from "#lib/dates.ts";
 import { indexByNamespace } from "../indexes.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { measureMetrics } from "./measure.ts";

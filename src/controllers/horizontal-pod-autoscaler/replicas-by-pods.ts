@@ -2,10 +2,10 @@
  * Computes how many replicas bring a per-pod metric to its target, with the rules and messages of Kubernetes' replica
  * calculator. Pods without a metric can only make the change smaller, never larger.
  */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { isFromFuture } from "../../lib/dates.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { isFromFuture } from "#lib/dates.ts";
 import { isWithinTolerance, type Tolerance } from "./tolerance.ts";
 
 export interface PodValue {

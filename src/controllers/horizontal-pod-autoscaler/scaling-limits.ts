@@ -3,7 +3,7 @@ import {
   type ScalingBehavior,
   type ScalingRules,
   scalingBehaviorSchema,
-} from "../../api/kinds/autoscaling/scaling-behavior.ts";
+} from "#api/kinds/autoscaling/scaling-behavior.ts";
 
 /** The recent recommendations and changes of an autoscaler, with times of a monotonic clock. */
 export interface ScalingHistory {

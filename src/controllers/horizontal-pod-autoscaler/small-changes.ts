@@ -2,9 +2,9 @@
  * Keeps small changes of measured values out of the status, because every write wears out the flash memory of all
  * voters.
  */
-import type { HorizontalPodAutoscaler } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import type { MetricSpec, MetricStatus } from "../../api/kinds/autoscaling/metric.ts";
-import { quantityMilliValue } from "../../api/meta/quantity.ts";
+import type { HorizontalPodAutoscaler } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import type { MetricSpec, MetricStatus } from "#api/kinds/autoscaling/metric.ts";
+import { quantityMilliValue } from "#api/meta/quantity.ts";
 
 /** The change, as a share of the target, above which a value is written. It is half of the default tolerance. */
 const shareWorthWriting = 0.05;

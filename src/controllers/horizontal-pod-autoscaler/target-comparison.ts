@@ -1,8 +1,8 @@
 /** Compares a metric of pods with its target: an average value, or a share of what the pods request. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { sidecarsOf } from "../../api/kinds/pod-state.ts";
-import { quantityMilliValue } from "../../api/meta/quantity.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { sidecarsOf } from "#api/kinds/pod-state.ts";
+import { quantityMilliValue } from "#api/meta/quantity.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { TargetComparison } from "./replicas-by-pods.ts";
 
 /** Compares the average of all pods with `targetMilli`. */

@@ -1,6 +1,6 @@
 /** How far a metric may be from its target before anything is scaled, as a share of the target. */
-import type { ScalingBehavior } from "../../api/kinds/autoscaling/scaling-behavior.ts";
-import { quantityMilliValue } from "../../api/meta/quantity.ts";
+import type { ScalingBehavior } from "#api/kinds/autoscaling/scaling-behavior.ts";
+import { quantityMilliValue } from "#api/meta/quantity.ts";
 
 export interface Tolerance {
   readonly up: number;

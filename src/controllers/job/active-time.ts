@@ -1,8 +1,8 @@
 /** Measures how long Jobs have been active. Uses the leader's monotonic clock, because wall clocks of boards jump. */
-import type { Job } from "../../api/kinds/batch/job.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
 
 interface Start {
   readonly startTime: string;

@@ -1,8 +1,8 @@
 /** Decides which pods a Job adopts and which it releases. */
-import type { Job } from "../../api/kinds/batch/job.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodActive } from "../../api/kinds/pod-state.ts";
-import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
 import { type Claim, planOwnerChanges } from "../claims.ts";
 import { isJobFinished } from "./ending.ts";
 import { trackingFinalizer } from "./job-pod.ts";

@@ -1,9 +1,9 @@
 /** Decides whether a Job has ended, and why. The order, reasons and messages are those of Kubernetes. */
-import type { Job } from "../../api/kinds/batch/job.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { boardRestartsOf } from "../../api/kinds/pod-disruption.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardRestartsOf } from "#api/kinds/pod-disruption.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
 import { applyPodFailurePolicy } from "./failure-policy.ts";
 import { countIndexes } from "./index-set.ts";
 import { hasFailed } from "./job-pod.ts";

@@ -1,7 +1,7 @@
 /** Records the events that a new status causes, with Kubernetes' reasons and messages. */
-import type { Job, JobStatus } from "../../api/kinds/batch/job.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import type { EventDetails } from "../../client/event-recorder.ts";
+import type { Job, JobStatus } from "#api/kinds/batch/job.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import type { EventDetails } from "#client/event-recorder.ts";
 
 export function eventsForStatusChange({ spec, status: before }: Job, after: JobStatus): EventDetails[] {
   const events: EventDetails[] = [];

@@ -1,8 +1,8 @@
 /** Decides how a failed pod affects its Job: the first matching rule of `podFailurePolicy` applies. */
-import type { Job } from "../../api/kinds/batch/job.ts";
-import type { PodFailurePolicyRule } from "../../api/kinds/batch/job-spec.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isDisrupted } from "../../api/kinds/pod-disruption.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { PodFailurePolicyRule } from "#api/kinds/batch/job-spec.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isDisrupted } from "#api/kinds/pod-disruption.ts";
 
 export interface FailureVerdict {
   /** Whether the failure counts towards the limits. */

@@ -1,12 +1,12 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { SmallFleet } from "../../../test/support/boards/small-fleet.ts";
-import { makeJob } from "../../../test/support/client/objects.ts";
-import { type Job, jobResource } from "../../api/kinds/batch/job.ts";
-import { eventResource } from "../../api/kinds/event.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { resourceQuotaResource } from "../../api/kinds/resource-quota.ts";
-import { isConditionTrue } from "../../api/meta/condition.ts";
+import { type Job, jobResource } from "#api/kinds/batch/job.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { resourceQuotaResource } from "#api/kinds/resource-quota.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeJob } from "#test/support/client/objects.ts";
 
 const sum = { namespace: "default", name: "sum" };
 

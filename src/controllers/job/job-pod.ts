@@ -1,10 +1,10 @@
 /** Reads the state of one pod as far as it matters to its Job. */
-import type { Job } from "../../api/kinds/batch/job.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { isFromFuture } from "../../lib/dates.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { isFromFuture } from "#lib/dates.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 /** The finalizer that keeps a pod until the Job's status has counted it. */
 export const trackingFinalizer = "batch.kubernetes.io/job-tracking";

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ModelJob } from "../../../test/support/controllers/job/model-job.ts";
-import { disruptionCondition } from "../../api/kinds/pod-disruption.ts";
+import { disruptionCondition } from "#api/kinds/pod-disruption.ts";
+import { ModelJob } from "#test/support/controllers/job/model-job.ts";
 
 const exits = (...values: number[]) => ({ operator: "In" as const, values });
 const indexed = (completions: number, rest = {}) => ({

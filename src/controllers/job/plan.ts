@@ -2,9 +2,9 @@
  * Decides the next step of a Job. Pure: the same snapshot always yields the same step, and none once everything is
  * done.
  */
-import type { Job, JobStatus } from "../../api/kinds/batch/job.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { Job, JobStatus } from "#api/kinds/batch/job.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { shortestWaitMs } from "../earliest.ts";
 import { decideJobEnding, isJobFinished, msUntilDeadline } from "./ending.ts";
 import { planPodChanges } from "./pod-changes.ts";

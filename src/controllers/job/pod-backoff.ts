@@ -1,8 +1,8 @@
 /** Computes how long a Job waits before it replaces failed pods. */
 
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isDisrupted } from "../../api/kinds/pod-disruption.ts";
-import { doublingMs } from "../../lib/backoff.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isDisrupted } from "#api/kinds/pod-disruption.ts";
+import { doublingMs } from "#lib/backoff.ts";
 import { earlierFailures, endedAtMs, hasFailed } from "./job-pod.ts";
 import type { Tally } from "./tally.ts";
 

@@ -1,5 +1,5 @@
 /** Decides which pods an active Job creates and deletes. */
-import type { Pod } from "../../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import { sortForDeletion } from "../replica-set/deletion-order.ts";
 import { firstMissingIndexes, indexSetOf, union } from "./index-set.ts";
 import { completionIndexOf, hasTrackingFinalizer, isIndexed, replacesEndedPodsOnly } from "./job-pod.ts";

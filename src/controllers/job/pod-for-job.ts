@@ -2,9 +2,9 @@
  * Builds a pod from a Job's template. In an indexed Job, the pod gets its index in a label, an annotation, its hostname
  * and an environment variable.
  */
-import type { Job } from "../../api/kinds/batch/job.ts";
-import type { Container } from "../../api/kinds/container.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
 import { applyPodFailurePolicy } from "./failure-policy.ts";
 import {

@@ -1,16 +1,16 @@
 /** Runs the pods of each Job until it has ended, one step at a time. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { type Job, jobResource } from "../../api/kinds/batch/job.ts";
-import { isNodeReady, type Node, nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { controllerKey, defineController, watch } from "../../client/define-controller.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
-import type { Change } from "../../client/informer.ts";
-import { epochMs } from "../../lib/dates.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type Job, jobResource } from "#api/kinds/batch/job.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { controllerKey, defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import type { Change } from "#client/informer.ts";
+import { epochMs } from "#lib/dates.ts";
 import { notReadyBoardNames } from "../away-boards.ts";
 import { writeOwnerChanges } from "../claim-writer.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";

@@ -1,16 +1,16 @@
 /** Removes the tracking finalizer from pods that no Job needs to count any more. */
-import { type Job, jobResource } from "../../api/kinds/batch/job.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
-import type { Change, Informer } from "../../client/informer.ts";
-import { objectKey } from "../../client/object-cache.ts";
-import { isNotFound } from "../../client/refusal.ts";
-import { waitForObject } from "../../client/wait-for-deletion.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
+import { type Job, jobResource } from "#api/kinds/batch/job.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import type { Change, Informer } from "#client/informer.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { isNotFound } from "#client/refusal.ts";
+import { waitForObject } from "#client/wait-for-deletion.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import { indexByControllerUid } from "../indexes.ts";
 import { hasTrackingFinalizer, trackingFinalizer } from "./job-pod.ts";
 

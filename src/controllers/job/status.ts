@@ -1,9 +1,9 @@
 /** Computes a Job's status, and which pods lose their finalizer because the status has counted them. */
-import type { Job, JobStatus } from "../../api/kinds/batch/job.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import { findCondition, withCondition } from "../../api/meta/condition.ts";
-import { formatTime } from "../../api/meta/time.ts";
+import type { Job, JobStatus } from "#api/kinds/batch/job.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition, withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
 import type { Ending } from "./ending.ts";
 import { applyPodFailurePolicy } from "./failure-policy.ts";
 import { countIndexes, formatIndexSet, hasIndex, parseIndexSet } from "./index-set.ts";

@@ -1,5 +1,5 @@
 /** Decides whether an indexed Job has succeeded before all its indexes have. */
-import type { Job } from "../../api/kinds/batch/job.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
 import { countCommonIndexes, countIndexes, type IndexSet, parseIndexSet } from "./index-set.ts";
 
 /** Returns the position of the first `successPolicy` rule that the succeeded indexes satisfy. */

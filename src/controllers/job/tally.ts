@@ -1,7 +1,7 @@
 /** Counts a Job's pods: those in its status, and those that the status does not contain yet. */
-import type { Job } from "../../api/kinds/batch/job.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodActive } from "../../api/kinds/pod-state.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
 import { applyPodFailurePolicy } from "./failure-policy.ts";
 import { countIndexes, hasIndex, type IndexSet, indexSetOf, noIndexes, parseIndexSet, union } from "./index-set.ts";
 import { completionIndexOf, earlierFailures, hasFailed, hasTrackingFinalizer, isEnding, isIndexed } from "./job-pod.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { endpointsResource } from "../../api/kinds/endpoints.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
+import { endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { endpointsResource } from "#api/kinds/endpoints.ts";
+import { serviceResource } from "#api/kinds/service.ts";
 import { buildKubernetesService, planEndpointSlice, planEndpoints } from "./plan.ts";
 
 const servers = { addresses: ["10.99.0.3", "10.99.0.1", "10.99.0.2"], port: 6443 };

@@ -1,13 +1,13 @@
 /** Plans the `kubernetes` Service and its endpoints: the voters, each of which serves the API. */
-import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
-import type { Endpoints } from "../../api/kinds/endpoints.ts";
-import type { Service } from "../../api/kinds/service.ts";
+import type { EndpointSlice } from "#api/kinds/discovery/endpoint-slice.ts";
+import type { Endpoints } from "#api/kinds/endpoints.ts";
+import type { Service } from "#api/kinds/service.ts";
 import {
   kubernetesServicePort,
   kubernetesServiceName as name,
   kubernetesServiceNamespace as namespace,
-} from "../../api/services/kubernetes-service.ts";
-import { sameJson } from "../../lib/same-json.ts";
+} from "#api/services/kubernetes-service.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 const portName = "https";
 const protocol = "TCP";

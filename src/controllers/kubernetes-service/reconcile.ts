@@ -1,12 +1,12 @@
 /** Keeps the `kubernetes` Service, its Endpoints and its EndpointSlice up to date with the voters. */
-import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { type Endpoints, endpointsResource } from "../../api/kinds/endpoints.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
-import type { Resource } from "../../api/resource.ts";
-import { kubernetesServiceName, kubernetesServiceNamespace } from "../../api/services/kubernetes-service.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
+import { type EndpointSlice, endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { type Endpoints, endpointsResource } from "#api/kinds/endpoints.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { Resource } from "#api/resource.ts";
+import { kubernetesServiceName, kubernetesServiceNamespace } from "#api/services/kubernetes-service.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
 import { type ApiServers, buildKubernetesService, planEndpointSlice, planEndpoints } from "./plan.ts";
 
 const key = `${kubernetesServiceNamespace}/${kubernetesServiceName}`;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { makePod } from "../../../test/support/client/objects.ts";
-import { namespaceResource } from "../../api/kinds/namespace.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { planNamespace } from "./plan.ts";
 
 const deletion = { deletionTimestamp: "2026-01-01T00:00:00Z" };

@@ -1,10 +1,10 @@
 /** Decides the next step in deleting a namespace: first its pods, then its other objects, then the namespace. Pure. */
 
-import { isPod } from "../../api/kinds/kind-guards.ts";
-import type { Namespace } from "../../api/kinds/namespace.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { describeWaitForWriters, listBoardsOfPods } from "../../api/rules/unheard-boards.ts";
+import { isPod } from "#api/kinds/kind-guards.ts";
+import type { Namespace } from "#api/kinds/namespace.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { describeWaitForWriters, listBoardsOfPods } from "#api/rules/unheard-boards.ts";
 import { endsOnAwayBoard } from "../pod-gc/plan.ts";
 
 export interface NamespaceContent<Kind> {

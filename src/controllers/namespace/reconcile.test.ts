@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
-import { administrator, type Loose, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import { SharedInformers } from "../../client/shared-informers.ts";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { runControllers } from "../start-controllers.ts";
 import { namespaceController } from "./reconcile.ts";
 

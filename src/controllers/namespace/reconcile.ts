@@ -1,20 +1,20 @@
 /** Deletes the objects of namespaces that are being deleted, and then the namespaces themselves. */
-import { mainResource } from "../../api/custom/custom-resources.ts";
-import type { KindTable } from "../../api/kind-table.ts";
-import { customResourceDefinitionResource } from "../../api/kinds/apiextensions/custom-resource-definition.ts";
-import { apiServiceResource } from "../../api/kinds/apiregistration/api-service.ts";
-import { type Namespace, namespaceResource } from "../../api/kinds/namespace.ts";
-import { isNodeReady, nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { withCondition } from "../../api/meta/condition.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { type AnyResource, qualifiedPlural } from "../../api/resource.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { mainResource } from "#api/custom/custom-resources.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import { customResourceDefinitionResource } from "#api/kinds/apiextensions/custom-resource-definition.ts";
+import { apiServiceResource } from "#api/kinds/apiregistration/api-service.ts";
+import { type Namespace, namespaceResource } from "#api/kinds/namespace.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { type AnyResource, qualifiedPlural } from "#api/resource.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { messageOf } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { discoverAggregatedKinds } from "../aggregated-kinds.ts";
 import { awaitsNamespaceCleanup, namespaceFinalizer, planNamespace, type WaitingCondition } from "./plan.ts";
 

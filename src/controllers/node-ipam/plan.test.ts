@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { makeNode } from "../../../test/support/client/objects.ts";
-import { type Prefix, parsePrefix } from "../../lib/ipv4.ts";
+import { type Prefix, parsePrefix } from "#lib/ipv4.ts";
+import { makeNode } from "#test/support/client/objects.ts";
 import { planNodeIpam } from "./plan.ts";
 
 /** 10.42.0.0/16 */

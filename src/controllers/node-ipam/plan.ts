@@ -1,11 +1,11 @@
 /** Assigns each board its own range of pod addresses: a /24 while most of the network is free, then smaller ones. */
-import type { Node } from "../../api/kinds/node.ts";
-import type { NodeCondition } from "../../api/kinds/node-status.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { networkUnavailable, noPodAddresses } from "../../api/rules/scheduling/board-taints.ts";
-import { AddressMap } from "../../lib/address-map.ts";
-import { hotspotRange } from "../../lib/hotspot-range.ts";
-import { formatPrefix, type Prefix, parsePrefix } from "../../lib/ipv4.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { NodeCondition } from "#api/kinds/node-status.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { networkUnavailable, noPodAddresses } from "#api/rules/scheduling/board-taints.ts";
+import { AddressMap } from "#lib/address-map.ts";
+import { hotspotRange } from "#lib/hotspot-range.ts";
+import { formatPrefix, type Prefix, parsePrefix } from "#lib/ipv4.ts";
 
 export interface CidrAssignment {
   readonly node: Node;

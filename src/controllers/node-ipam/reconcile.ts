@@ -1,15 +1,15 @@
 /** Writes each board's range of pod addresses into its Node, once. */
-import { type Node, nodeResource } from "../../api/kinds/node.ts";
-import { isConditionTrue, withCondition } from "../../api/meta/condition.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { networkUnavailable } from "../../api/rules/scheduling/board-taints.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
-import { isNotFound } from "../../client/refusal.ts";
-import { assert } from "../../lib/assert.ts";
-import { type Prefix, parsePrefix } from "../../lib/ipv4.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { isConditionTrue, withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { networkUnavailable } from "#api/rules/scheduling/board-taints.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { isNotFound } from "#client/refusal.ts";
+import { assert } from "#lib/assert.ts";
+import { type Prefix, parsePrefix } from "#lib/ipv4.ts";
 import { type ConditionChange, planNodeIpam } from "./plan.ts";
 
 /** A single key for all boards, so that ranges are assigned one after another. */

@@ -3,7 +3,7 @@
  * is cut off or a network switch has failed, and the other boards lack capacity for all pods. The wait is longer for a
  * board that was lost several times recently, so that a loose plug does not move its pods repeatedly.
  */
-import { doublingMs } from "../../lib/backoff.ts";
+import { doublingMs } from "#lib/backoff.ts";
 
 /**
  * How long the pods of a disconnected board stay Ready. Perhaps only the `bramble` process has ended, which the service

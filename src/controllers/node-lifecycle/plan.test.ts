@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { makeNode, makePod, readyConditions } from "../../../test/support/client/objects.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { findCondition } from "../../api/meta/condition.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { makeNode, makePod, readyConditions } from "#test/support/client/objects.ts";
 import { type BoardState, canRunPods, type PodsOfLostBoard, planNodeLifecycle } from "./plan.ts";
 
 const now = "2026-01-02T00:00:00Z";

@@ -1,13 +1,13 @@
 /**
  * Computes the changes of a Node and its pods when a board is lost or returns. An unchanged board gives an empty plan.
  */
-import type { Node } from "../../api/kinds/node.ts";
-import type { NodeCondition } from "../../api/kinds/node-status.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { withPodCondition } from "../../api/kinds/pod-conditions.ts";
-import type { PodCondition } from "../../api/kinds/pod-status.ts";
-import type { Taint } from "../../api/kinds/taint.ts";
-import { findCondition, isConditionTrue, withCondition } from "../../api/meta/condition.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { NodeCondition } from "#api/kinds/node-status.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { withPodCondition } from "#api/kinds/pod-conditions.ts";
+import type { PodCondition } from "#api/kinds/pod-status.ts";
+import type { Taint } from "#api/kinds/taint.ts";
+import { findCondition, isConditionTrue, withCondition } from "#api/meta/condition.ts";
 import {
   boardUnreachable,
   diskPressureTaint,
@@ -18,8 +18,8 @@ import {
   notReadyTaint,
   pidPressureTaint,
   unreachableTaint,
-} from "../../api/rules/scheduling/board-taints.ts";
-import { sameJson } from "../../lib/same-json.ts";
+} from "#api/rules/scheduling/board-taints.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 /** A board's connection state. A `missing` board may be moving to another voter, so its Node is not changed yet. */
 export type BoardState = "present" | "missing" | "lost";

@@ -1,15 +1,15 @@
 /** Updates the Node and the pods of a board that is lost or returns. */
 
-import { type Node, nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, type Watch, watch } from "../../client/define-controller.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
-import { isNotFound } from "../../client/refusal.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, type Watch, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { isNotFound } from "#client/refusal.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
 import { indexByNodeName } from "../indexes.ts";
 import { areMostBoardsLost, RecentLosses } from "./eviction-hold.ts";

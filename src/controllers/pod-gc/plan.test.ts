@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { makeNode, makePod } from "../../../test/support/client/objects.ts";
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { makeNode, makePod } from "#test/support/client/objects.ts";
 import { finishedPodsBeyondLimit, isOnDeadBoard, mayGoUnconfirmed } from "./plan.ts";
 
 describe("isBeyondReach", () => {

@@ -1,12 +1,12 @@
 /** Finds pods that nobody else removes. */
-import { isNodeReady, type Node } from "../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { claimsOfPod } from "../../api/pod-claims.ts";
-import { listWrittenData } from "../../api/rules/one-writer.ts";
-import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { listWrittenData } from "#api/rules/one-writer.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
 
 /** Kubernetes' taint with which an administrator marks a node as shut down. */
 const outOfServiceTaint = "node.kubernetes.io/out-of-service";

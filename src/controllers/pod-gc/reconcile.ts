@@ -2,24 +2,24 @@
  * Removes the pods of deleted or out-of-service nodes, those of offline boards for which a removal waits, and the oldest
  * finished pods if there are too many.
  */
-import { statefulSetResource } from "../../api/kinds/apps/stateful-set.ts";
-import { namespaceResource } from "../../api/kinds/namespace.ts";
-import { isNodeReady, type Node, nodeResource } from "../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { disruptionCondition } from "../../api/kinds/pod-disruption.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
-import { endPod } from "../../client/end-pod.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
-import { objectKey } from "../../client/object-cache.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { disruptionCondition } from "#api/kinds/pod-disruption.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { endPod } from "#client/end-pod.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { indexByNodeName } from "../indexes.ts";
 import { endsOnAwayBoard, finishedPodsBeyondLimit, isOnDeadBoard, mayGoUnconfirmed } from "./plan.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { makePod } from "../../../test/support/client/objects.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { formatTime } from "../../api/meta/time.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { sortForDeletion } from "./deletion-order.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);

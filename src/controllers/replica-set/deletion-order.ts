@@ -1,9 +1,9 @@
 /** Sorts pods by the order in which they are deleted when there are too many. Follows Kubernetes. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { deletionCostOf } from "../../api/kinds/pod-deletion-cost.ts";
-import { isPodReady } from "../../api/kinds/pod-state.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { parseTime } from "../../api/meta/time.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { deletionCostOf } from "#api/kinds/pod-deletion-cost.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
 
 export interface BoardFacts {
   /** Boards that are not Ready: the last reported state of their pods does not count. */

@@ -1,13 +1,13 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { SmallFleet } from "../../../test/support/boards/small-fleet.ts";
-import { makeReplicaSet } from "../../../test/support/client/objects.ts";
-import { replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
-import { eventResource } from "../../api/kinds/event.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { replicationControllerResource } from "../../api/kinds/replication-controller.ts";
-import { resourceQuotaResource } from "../../api/kinds/resource-quota.ts";
-import { isConditionTrue } from "../../api/meta/condition.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { replicationControllerResource } from "#api/kinds/replication-controller.ts";
+import { resourceQuotaResource } from "#api/kinds/resource-quota.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makeReplicaSet } from "#test/support/client/objects.ts";
 
 const web = { namespace: "default", name: "web" };
 

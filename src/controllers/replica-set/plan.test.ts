@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { makePod, makeReplicaSet, readyConditions } from "../../../test/support/client/objects.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodActive as isActive } from "../../api/kinds/pod-state.ts";
-import { formatTime } from "../../api/meta/time.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive as isActive } from "#api/kinds/pod-state.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { makePod, makeReplicaSet, readyConditions } from "#test/support/client/objects.ts";
 import { planReplicas, type ReplicaPlan } from "./plan.ts";
 
 const nowMs = Date.UTC(2026, 0, 2);

@@ -1,10 +1,10 @@
 /** Decides how many pods a set creates or deletes. Pure: the same snapshot always yields the same plan. */
 
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodActive } from "../../api/kinds/pod-state.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { doublingMs } from "../../lib/backoff.ts";
-import { isFromFuture } from "../../lib/dates.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import { isFromFuture } from "#lib/dates.ts";
 import { type BoardFacts, sortForDeletion } from "./deletion-order.ts";
 import type { Replicated } from "./replicated.ts";
 

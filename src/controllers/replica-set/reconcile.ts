@@ -1,20 +1,20 @@
 /** Creates and deletes the pods of ReplicaSets and ReplicationControllers as planned, and updates their status. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { isPodActive } from "../../api/kinds/pod-state.ts";
-import { replicationControllerResource } from "../../api/kinds/replication-controller.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import type { Resource } from "../../api/resource.ts";
-import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController } from "../../client/define-controller.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
-import { assert } from "../../lib/assert.ts";
-import { epochMs } from "../../lib/dates.ts";
+import { ApiError } from "#api/api-error.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { replicationControllerResource } from "#api/kinds/replication-controller.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { Resource } from "#api/resource.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { assert } from "#lib/assert.ts";
+import { epochMs } from "#lib/dates.ts";
 import { notReadyBoardNames } from "../away-boards.ts";
 import { writeOwnerChanges } from "../claim-writer.ts";
 import { planOwnerChanges } from "../claims.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { makePod, makeReplicaSet } from "../../../test/support/client/objects.ts";
-import { replicationControllerResource } from "../../api/kinds/replication-controller.ts";
-import { formatTime } from "../../api/meta/time.ts";
+import { replicationControllerResource } from "#api/kinds/replication-controller.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { makePod, makeReplicaSet } from "#test/support/client/objects.ts";
 import { observeReplicas } from "./status.ts";
 
 const nowMs = Date.UTC(2026, 0, 2);

@@ -1,10 +1,10 @@
 /** Computes the status of a ReplicaSet or ReplicationController. */
-import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodActive, isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import { findCondition, withCondition } from "../../api/meta/condition.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive, isPodFinished, isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition, withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
 import { availableInMs } from "../pod-availability.ts";
 import type { Replicated } from "./replicated.ts";
 

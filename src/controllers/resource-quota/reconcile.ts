@@ -3,22 +3,22 @@
  * shrunk.
  */
 
-import type { KindTable } from "../../api/kind-table.ts";
-import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import { type ResourceQuota, resourceQuotaResource } from "../../api/kinds/resource-quota.ts";
-import { serviceResource } from "../../api/kinds/service.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { Resource } from "../../api/resource.ts";
-import { computeQuotaStatus, countedKinds } from "../../api/rules/quota/tally.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
-import type { Change } from "../../client/informer.ts";
-import { objectKey, parseObjectKey } from "../../client/object-cache.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { KindTable } from "#api/kind-table.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { type ResourceQuota, resourceQuotaResource } from "#api/kinds/resource-quota.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { computeQuotaStatus, countedKinds } from "#api/rules/quota/tally.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import type { Change } from "#client/informer.ts";
+import { objectKey, parseObjectKey } from "#client/object-cache.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { indexByNamespace } from "../indexes.ts";
 
 /** Interval of recounts for kinds without an informer. They only read, unless the usage has changed. */

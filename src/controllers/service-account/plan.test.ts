@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import type { ConfigMap } from "../../api/kinds/config-map.ts";
-import type { Namespace } from "../../api/kinds/namespace.ts";
-import type { ServiceAccount } from "../../api/kinds/service-account.ts";
+import type { ConfigMap } from "#api/kinds/config-map.ts";
+import type { Namespace } from "#api/kinds/namespace.ts";
+import type { ServiceAccount } from "#api/kinds/service-account.ts";
 import { planNamespaceDefaults } from "./plan.ts";
 
 const caPem = "-----BEGIN CERTIFICATE-----\n";

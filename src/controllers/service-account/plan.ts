@@ -2,10 +2,10 @@
  * Plans the objects that every namespace has for its pods: a default service account, and the certificate of the API
  * server.
  */
-import type { ConfigMap } from "../../api/kinds/config-map.ts";
-import type { Namespace } from "../../api/kinds/namespace.ts";
-import type { ServiceAccount } from "../../api/kinds/service-account.ts";
-import { rootCaName } from "../../api/root-ca-name.ts";
+import type { ConfigMap } from "#api/kinds/config-map.ts";
+import type { Namespace } from "#api/kinds/namespace.ts";
+import type { ServiceAccount } from "#api/kinds/service-account.ts";
+import { rootCaName } from "#api/root-ca-name.ts";
 
 export const defaultAccountName = "default";
 

@@ -1,12 +1,12 @@
 /** Creates the default service account and the ConfigMap with the fleet's certificate in every namespace. */
-import { configMapResource } from "../../api/kinds/config-map.ts";
-import { namespaceResource } from "../../api/kinds/namespace.ts";
-import { serviceAccountResource } from "../../api/kinds/service-account.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { rootCaName } from "../../api/root-ca-name.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { rootCaName } from "#api/root-ca-name.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
 import { type AccessStep, defaultAccountName, planNamespaceDefaults } from "./plan.ts";
 
 export function serviceAccountController(context: ControllerContext, caPem: string): Controller {

@@ -1,5 +1,5 @@
 /** Parses the ranges of the LAN from which Services get addresses: `192.168.1.240-192.168.1.250`, `192.168.1.96/28`. */
-import { formatAddress, parseAddress, parsePrefix } from "../../lib/ipv4.ts";
+import { formatAddress, parseAddress, parsePrefix } from "#lib/ipv4.ts";
 
 /** A range of IPv4 addresses, including `first` and `last`. */
 export interface AddressRange {

@@ -1,9 +1,9 @@
 /** Reads the address that a LoadBalancer Service requests, and the Services that may share it. */
 
-import type { Service } from "../../api/kinds/service.ts";
-import { kubeVipAnnotation, requestAnnotations, sharingAnnotations } from "../../api/services/balancer-annotations.ts";
-import { servicePortKeys } from "../../api/services/service-port-keys.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { kubeVipAnnotation, requestAnnotations, sharingAnnotations } from "#api/services/balancer-annotations.ts";
+import { servicePortKeys } from "#api/services/service-port-keys.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 /** Returns the IP address that the Service requests. From a list of addresses, takes the first IPv4 one. */
 export function requestedAddress({ metadata, spec }: Service): string | undefined {

@@ -1,8 +1,8 @@
 /** Chooses an address of the LAN for each LoadBalancer Service. Pure: the same Services always get the same addresses. */
 
-import type { Service } from "../../api/kinds/service.ts";
-import { lanAddressOf } from "../../api/services/lan-address.ts";
-import { formatAddress, parseAddress } from "../../lib/ipv4.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { lanAddressOf } from "#api/services/lan-address.ts";
+import { formatAddress, parseAddress } from "#lib/ipv4.ts";
 import { type AddressRange, formatRanges, includesAddress } from "./address-ranges.ts";
 import { compareByAge, requestedAddress, sharingConflict, sharingKey } from "./address-wishes.ts";
 

@@ -1,7 +1,7 @@
 /** Decides which LoadBalancer Services are served on the boards' own addresses: one Service for each port. Pure. */
 
-import type { Service } from "../../api/kinds/service.ts";
-import { servicePortKeys } from "../../api/services/service-port-keys.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { servicePortKeys } from "#api/services/service-port-keys.ts";
 import { compareByAge } from "./address-wishes.ts";
 
 export interface HeldPorts {

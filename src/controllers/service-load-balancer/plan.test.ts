@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { makeNode, makeService } from "../../../test/support/client/objects.ts";
-import { lanAddressOf, withLanAddressCondition } from "../../api/services/lan-address.ts";
-import { takenPortsReport } from "../../api/services/taken-ports.ts";
-import { isIngressService } from "../../capabilities/ingress/leader/address/plan.ts";
+import { lanAddressOf, withLanAddressCondition } from "#api/services/lan-address.ts";
+import { takenPortsReport } from "#api/services/taken-ports.ts";
+import { isIngressService } from "#capabilities/ingress/leader/address/plan.ts";
+import { makeNode, makeService } from "#test/support/client/objects.ts";
 import { parseRanges } from "./address-ranges.ts";
 import { assignAddresses } from "./assign-addresses.ts";
 import { balancerAddresses, planLoadBalancer, withTakenPorts } from "./plan.ts";

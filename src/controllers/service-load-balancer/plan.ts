@@ -1,9 +1,9 @@
 /** Computes the addresses of LoadBalancer Services: one LAN address each, or the addresses of all suitable boards. */
-import { isNodeReady, type Node } from "../../api/kinds/node.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import { lacksNetwork } from "../../api/rules/scheduling/board-taints.ts";
-import { withLanAddressCondition } from "../../api/services/lan-address.ts";
-import { portTakenError, takenPortsReport } from "../../api/services/taken-ports.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { lacksNetwork } from "#api/rules/scheduling/board-taints.ts";
+import { withLanAddressCondition } from "#api/services/lan-address.ts";
+import { portTakenError, takenPortsReport } from "#api/services/taken-ports.ts";
 import type { Assignment } from "./assign-addresses.ts";
 
 /** Kubernetes' label for nodes that do not serve load balancers. */

@@ -1,10 +1,10 @@
 import { afterAll, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { isIngressService } from "../../capabilities/ingress/leader/address/plan.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import { SharedInformers } from "../../client/shared-informers.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
+import { isIngressService } from "#capabilities/ingress/leader/address/plan.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { runControllers } from "../start-controllers.ts";
 import { serviceLoadBalancerController } from "./reconcile.ts";
 

@@ -3,21 +3,21 @@
  * ConfigMap `kube-system/load-balancer` names a range, or else those of the boards.
  */
 
-import { type ConfigMap, configMapResource } from "../../api/kinds/config-map.ts";
-import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { type Node, nodeResource } from "../../api/kinds/node.ts";
-import { type Service, serviceResource } from "../../api/kinds/service.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { findFixedLanAddress } from "../../api/services/fixed-addresses.ts";
-import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
-import { serviceNameLabel } from "../../api/services/service-endpoint.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, oldAndNewObjects, watch } from "../../client/define-controller.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
-import type { Change } from "../../client/informer.ts";
-import { objectKey } from "../../client/object-cache.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { type ConfigMap, configMapResource } from "#api/kinds/config-map.ts";
+import { type EndpointSlice, endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { findFixedLanAddress } from "#api/services/fixed-addresses.ts";
+import { ingressPortsAnnotation } from "#api/services/ingress-ports.ts";
+import { serviceNameLabel } from "#api/services/service-endpoint.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, oldAndNewObjects, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import type { Change } from "#client/informer.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
 import { LastingEvents } from "../lasting-events.ts";
 import { StatusWriter } from "../status-writer.ts";

@@ -2,12 +2,12 @@
  * Decides the owners of the claims of a StatefulSet's pods. A claim is deleted with its last owner, and stays if it has
  * none.
  */
-import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { OwnerReference } from "../../api/meta/object-meta.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { OwnerReference } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { Claim } from "../claims.ts";
 import { controllerReference, type Owner } from "../pod-from-template.ts";
 

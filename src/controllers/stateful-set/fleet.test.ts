@@ -1,13 +1,13 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { SmallFleet } from "../../../test/support/boards/small-fleet.ts";
-import { makePod, makeStatefulSet } from "../../../test/support/client/objects.ts";
-import { controllerRevisionResource } from "../../api/kinds/apps/controller-revision.ts";
-import { statefulSetResource } from "../../api/kinds/apps/stateful-set.ts";
-import { eventResource } from "../../api/kinds/event.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { isConditionTrue } from "../../api/meta/condition.ts";
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { makePod, makeStatefulSet } from "#test/support/client/objects.ts";
 
 const web = { namespace: "default", name: "web" };
 const storage = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };

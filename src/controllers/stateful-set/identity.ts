@@ -1,8 +1,8 @@
 /** The stable identity of a StatefulSet's pod: its ordinal, and the names, labels and claims derived from it. */
-import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import { controllerReference, podFromTemplate } from "../pod-from-template.ts";
 import { claimOwner } from "./claim-owners.ts";
 

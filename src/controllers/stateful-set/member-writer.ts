@@ -1,14 +1,14 @@
 /** Creates and deletes the pods and claims of StatefulSets, and records Kubernetes' own events. */
-import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
-import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import type { EventRecorder } from "../../client/event-recorder.ts";
-import { objectKey } from "../../client/object-cache.ts";
-import { isAlreadyExists, isConflict, isNotFound } from "../../client/refusal.ts";
-import { waitForDeletion } from "../../client/wait-for-deletion.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { inParallel } from "../../lib/in-parallel.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { isAlreadyExists, isConflict, isNotFound } from "#client/refusal.ts";
+import { waitForDeletion } from "#client/wait-for-deletion.ts";
+import { messageOf } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import type { StatefulSetPlan } from "./plan.ts";
 
 /** The maximum number of concurrent writes. */

@@ -1,9 +1,9 @@
 /** The state of each ordinal of a StatefulSet: which pods exist, and which of them block the others. */
-import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
-import { provenInMs } from "../../api/rules/pod-health.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
+import { provenInMs } from "#api/rules/pod-health.ts";
 import { rolloutTimeoutMs } from "../boards-reached.ts";
 import { availableInMs } from "../pod-availability.ts";
 import { ordinalOf } from "./identity.ts";

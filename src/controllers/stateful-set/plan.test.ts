@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { makeClaim, makePod, makeStatefulSet, readyConditions } from "../../../test/support/client/objects.ts";
-import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { makeClaim, makePod, makeStatefulSet, readyConditions } from "#test/support/client/objects.ts";
 import { controllerReference } from "../pod-from-template.ts";
 import { buildStatefulPod, revisionLabel } from "./identity.ts";
 import { planStatefulSet, type StatefulSetPlan, type StatefulSetSnapshot } from "./plan.ts";

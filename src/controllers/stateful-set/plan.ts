@@ -2,9 +2,9 @@
  * Plans a StatefulSet's pods. Each has its own name and claims. While a pod exists, on any board and in any state, no
  * second pod is created for its ordinal. Pure: the same snapshot always yields the same plan.
  */
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
 import type { Claim } from "../claims.ts";
 import { shortestWaitMs } from "../earliest.ts";
 import { isClaimBeingRemoved, planClaimOwner } from "./claim-owners.ts";

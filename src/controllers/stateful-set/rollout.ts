@@ -1,9 +1,9 @@
 /** Chooses the pods of a StatefulSet to replace after its template has changed, starting with the highest number. */
 
-import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import { resolvePercent } from "../../api/meta/int-or-string.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { resolvePercent } from "#api/meta/int-or-string.ts";
 import { chooseUnready, countTurns, listFailedAway, type Place } from "../unready-pods.ts";
 import { type Revision, revisionLabel } from "./identity.ts";
 import { blocksOthers, type Member, type Members } from "./members.ts";

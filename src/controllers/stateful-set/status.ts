@@ -1,7 +1,7 @@
 /** Computes the status of a StatefulSet, which `kubectl rollout status` and autoscalers read. */
-import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
 import { withBoardsReachedCondition } from "../boards-reached.ts";
 import { listFailedAway } from "../unready-pods.ts";
 import { revisionLabel } from "./identity.ts";

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { makePod } from "../../../test/support/client/objects.ts";
-import type { Toleration } from "../../api/kinds/affinity.ts";
-import type { Taint } from "../../api/kinds/taint.ts";
+import type { Toleration } from "#api/kinds/affinity.ts";
+import type { Taint } from "#api/kinds/taint.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { planTaintEviction } from "./plan.ts";
 
 const startMs = Date.parse("2026-01-01T00:00:00Z");

@@ -1,13 +1,13 @@
 /** Decides which pods a node's `NoExecute` taints evict now, and when the next one follows. */
-import type { Toleration } from "../../api/kinds/affinity.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import type { Taint } from "../../api/kinds/taint.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { notReadyTaint, unreachableTaint, withBoardTolerations } from "../../api/rules/scheduling/board-taints.ts";
-import { toleratesTaint } from "../../api/rules/scheduling/taints.ts";
+import type { Toleration } from "#api/kinds/affinity.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { Taint } from "#api/kinds/taint.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { notReadyTaint, unreachableTaint, withBoardTolerations } from "#api/rules/scheduling/board-taints.ts";
+import { toleratesTaint } from "#api/rules/scheduling/taints.ts";
 
 export interface TimedTaint {
   readonly taint: Taint;

@@ -1,12 +1,12 @@
 /** What becomes of pods whose board is tainted, lost, back again, or lost together with most others. */
 import { afterEach, describe, expect, it } from "vitest";
-import { SmallFleet } from "../../../test/support/boards/small-fleet.ts";
-import { replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
-import { eventResource } from "../../api/kinds/event.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { isPodReady } from "../../api/kinds/pod-state.ts";
-import { findCondition } from "../../api/meta/condition.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 
 const web = { namespace: "default", name: "web" };
 const atOnce = ["not-ready", "unreachable"].map((taint) => ({

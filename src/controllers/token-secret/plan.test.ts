@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { Secret } from "../../api/kinds/secret.ts";
-import type { ServiceAccount } from "../../api/kinds/service-account.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import type { ServiceAccount } from "#api/kinds/service-account.ts";
 import { planTokenSecret } from "./plan.ts";
 
 const caPem = "-----BEGIN CERTIFICATE-----\n";

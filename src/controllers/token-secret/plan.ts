@@ -2,11 +2,11 @@
  * Plans Secrets of the type `kubernetes.io/service-account-token`. They hold a token that does not expire, for programs
  * that cannot renew one. The token ends with its Secret or its service account.
  */
-import { accountAnnotation, accountTokenType, accountUidAnnotation } from "../../api/account-token.ts";
-import type { Secret } from "../../api/kinds/secret.ts";
-import type { ServiceAccount } from "../../api/kinds/service-account.ts";
-import { base64OfText } from "../../api/meta/base64.ts";
-import { tokenReplacedAnnotation } from "../../api/token-replaced.ts";
+import { accountAnnotation, accountTokenType, accountUidAnnotation } from "#api/account-token.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import type { ServiceAccount } from "#api/kinds/service-account.ts";
+import { base64OfText } from "#api/meta/base64.ts";
+import { tokenReplacedAnnotation } from "#api/token-replaced.ts";
 
 export type TokenSecretStep =
   | { readonly step: "none" }

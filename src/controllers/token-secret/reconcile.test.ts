@@ -1,9 +1,9 @@
 import { afterAll, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../test/support/apiserver/test-api.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import { SharedInformers } from "../../client/shared-informers.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { runControllers } from "../start-controllers.ts";
 import { tokenSecretController } from "./reconcile.ts";
 

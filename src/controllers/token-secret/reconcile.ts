@@ -2,16 +2,16 @@
  * Adds a token to each Secret of the type `kubernetes.io/service-account-token`, and removes Secrets whose account is
  * gone.
  */
-import { tokenRequestSchema } from "../../api/kinds/authentication/token-request.ts";
-import { type Secret, secretResource } from "../../api/kinds/secret.ts";
-import { type ServiceAccount, serviceAccountResource } from "../../api/kinds/service-account.ts";
-import { base64OfText } from "../../api/meta/base64.ts";
-import { objectPath } from "../../api/resource-path.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, watch } from "../../client/define-controller.ts";
-import { objectKey } from "../../client/object-cache.ts";
-import { successBody } from "../../client/reply.ts";
+import { tokenRequestSchema } from "#api/kinds/authentication/token-request.ts";
+import { type Secret, secretResource } from "#api/kinds/secret.ts";
+import { type ServiceAccount, serviceAccountResource } from "#api/kinds/service-account.ts";
+import { base64OfText } from "#api/meta/base64.ts";
+import { objectPath } from "#api/resource-path.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { successBody } from "#client/reply.ts";
 import { accountNameOf, planTokenSecret } from "./plan.ts";
 
 /** The longest lifetime that the API accepts. The token becomes invalid when its Secret is deleted. */

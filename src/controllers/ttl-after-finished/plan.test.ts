@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { makeJob } from "../../../test/support/client/objects.ts";
+import { makeJob } from "#test/support/client/objects.ts";
 import { remainingTtlMs } from "./plan.ts";
 
 const ended = (type: string, status = "True") => ({

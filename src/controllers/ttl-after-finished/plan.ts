@@ -1,6 +1,6 @@
 /** Decides when a finished Job is deleted. */
-import type { Job } from "../../api/kinds/batch/job.ts";
-import { parseTime } from "../../api/meta/time.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import { parseTime } from "#api/meta/time.ts";
 
 /** How much longer the Job is kept; undefined if it still runs, or has no `ttlSecondsAfterFinished`. */
 export function remainingTtlMs(

@@ -1,10 +1,10 @@
 /** Deletes Jobs together with their pods once `ttlSecondsAfterFinished` have passed since their end. */
-import { jobResource } from "../../api/kinds/batch/job.ts";
-import { type Controller, done, type Outcome } from "../../client/controller.ts";
-import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController } from "../../client/define-controller.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { SteadyAges } from "../../lib/steady-ages.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController } from "#client/define-controller.ts";
+import { epochMs } from "#lib/dates.ts";
+import { SteadyAges } from "#lib/steady-ages.ts";
 import { remainingTtlMs } from "./plan.ts";
 
 /** Longest time between checks, because the board's wall clock may be set meanwhile. */

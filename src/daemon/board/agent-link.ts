@@ -1,9 +1,9 @@
-import { recordOf } from "../../apiserver/joining/board-record.ts";
-import type { Board } from "../../platform/board/board.ts";
-import type { HomeLink } from "../../platform/board/board-part.ts";
-import { randomHex } from "../../platform/host/secure-random.ts";
-import { MqttAgentLink } from "../../platform/mqtt/mqtt-agent-link.ts";
-import { SharedAgentLink } from "../../platform/mqtt/shared/shared-agent-link.ts";
+import { recordOf } from "#apiserver/joining/board-record.ts";
+import type { Board } from "#platform/board/board.ts";
+import type { HomeLink } from "#platform/board/board-part.ts";
+import { randomHex } from "#platform/host/secure-random.ts";
+import { MqttAgentLink } from "#platform/mqtt/mqtt-agent-link.ts";
+import { SharedAgentLink } from "#platform/mqtt/shared/shared-agent-link.ts";
 import { createRekeyDetector } from "../rekey/rekey-detector.ts";
 import { sharedBrokerOf } from "./shared-broker.ts";
 

@@ -1,6 +1,6 @@
-import { ApiError } from "../../api/api-error.ts";
-import { UsageError } from "../../lib/errors.ts";
-import type { Board } from "../../platform/board/board.ts";
+import { ApiError } from "#api/api-error.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { Board } from "#platform/board/board.ts";
 
 /**
  * Posts a request to each voter in turn with the board's certificate, and returns the first success. `brokers` look
@@ -17,8 +17,8 @@ export async function askVoters(
   signal: AbortSignal,
 ): Promise<unknown> {
   // Imported late, because a plain board seldom asks the API.
-  const { listApiWays } = await import("../../platform/host/api-ways.ts");
-  const { HttpsTransport } = await import("../../platform/host/clients/https-transport.ts");
+  const { listApiWays } = await import("#platform/host/api-ways.ts");
+  const { HttpsTransport } = await import("#platform/host/clients/https-transport.ts");
   let refusal: unknown = new UsageError("no other voter is known: restore a snapshot with `bramble snapshot restore`");
   for (const { server, kind } of listApiWays(brokers, await directory.readVoterNames(), identity.ports.api)) {
     const transport = new HttpsTransport({ server, isProxied: kind === "proxy", ...credentials.current });

@@ -2,11 +2,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import type { RunOptions } from "../../cli/cli-actions.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { boardCipher } from "../../platform/level/board-cipher.ts";
-import { LevelSliceStore } from "../../platform/level/level-slice-store.ts";
+import type { RunOptions } from "#cli/cli-actions.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { boardCipher } from "#platform/level/board-cipher.ts";
+import { LevelSliceStore } from "#platform/level/level-slice-store.ts";
 import { openBoardAlone } from "./board-alone.ts";
 
 let dataDir: string;

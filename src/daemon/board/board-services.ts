@@ -1,8 +1,8 @@
 /** The services that only the daemon's own parts share. */
 
-import { defineLatest, defineService } from "../../lib/parts/part-service.ts";
-import type { HomeVoter } from "../../platform/board/board-part.ts";
-import type { VoterNames } from "../../platform/host/voter-names.ts";
+import { defineLatest, defineService } from "#lib/parts/part-service.ts";
+import type { HomeVoter } from "#platform/board/board-part.ts";
+import type { VoterNames } from "#platform/host/voter-names.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 
 export const membershipService = defineService<VoterMembership>("membership");

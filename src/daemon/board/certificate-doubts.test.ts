@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { SettableClock } from "../../../test/support/lib/settable-clock.ts";
-import { FleetClock } from "../../lib/fleet-clock.ts";
-import { createKeyAndCsr } from "../../platform/pki/board-key.ts";
-import { createFleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
+import { FleetClock } from "#lib/fleet-clock.ts";
+import { createKeyAndCsr } from "#platform/pki/board-key.ts";
+import { createFleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import { SettableClock } from "#test/support/lib/settable-clock.ts";
 import { CertificateDoubts } from "./certificate-doubts.ts";
 
 const today = Date.UTC(2027, 0);

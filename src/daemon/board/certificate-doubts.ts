@@ -1,9 +1,9 @@
 /** Decides when a board renews a certificate that is not due by its own clock, because a clock is or was wrong. */
 import { X509Certificate } from "node:crypto";
-import { doublingMs } from "../../lib/backoff.ts";
-import { isFromFuture } from "../../lib/dates.ts";
-import type { FleetClock } from "../../lib/fleet-clock.ts";
-import { signedAtMs } from "../../platform/pki/validity.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import { isFromFuture } from "#lib/dates.ts";
+import type { FleetClock } from "#lib/fleet-clock.ts";
+import { signedAtMs } from "#platform/pki/validity.ts";
 
 const dayMs = 86_400_000;
 const retryDelays = { delayMsMin: 60_000, delayMsMax: 3_600_000 };

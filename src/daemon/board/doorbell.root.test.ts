@@ -1,13 +1,13 @@
 /** A voter and its doorbell, with a real tunnel. Its only peer stands behind NAT, and never answers. */
 import { afterEach, expect, it, vi } from "vitest";
-import { startBareBoard } from "../../../test/support/platform/host/bare-board.ts";
-import { bareBoardContext } from "../../../test/support/platform/host/bare-board-context.ts";
-import { placeReport } from "../../api/board-place.ts";
-import { endpointAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
-import type { MeshNode } from "../../network/render/mesh.ts";
-import { startNetwork } from "../../platform/host/network/start-network.ts";
-import { systemClock } from "../../platform/host/system-clock.ts";
-import { createDoorbell } from "../../platform/wireguard/doorbell.ts";
+import { placeReport } from "#api/board-place.ts";
+import { endpointAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import type { MeshNode } from "#network/render/mesh.ts";
+import { startNetwork } from "#platform/host/network/start-network.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { createDoorbell } from "#platform/wireguard/doorbell.ts";
+import { startBareBoard } from "#test/support/platform/host/bare-board.ts";
+import { bareBoardContext } from "#test/support/platform/host/bare-board-context.ts";
 
 const ending: (() => Promise<unknown>)[] = [];
 afterEach(async () => {

@@ -1,13 +1,13 @@
 /** A board behind NAT returns with an earlier clock. It runs wireguard-go, whose date the lab's library can move. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { afterEach, expect, it, vi } from "vitest";
-import { makeLibrary } from "../../../test/lab/lab-libraries.ts";
-import { type BareBoard, startBareBoard } from "../../../test/support/platform/host/bare-board.ts";
-import { bareBoardContext } from "../../../test/support/platform/host/bare-board-context.ts";
-import { homeGateway, startHome, TestLan } from "../../../test/support/platform/host/test-lan.ts";
-import { publicKeyAnnotation } from "../../api/mesh-annotations.ts";
-import { startNetwork } from "../../platform/host/network/start-network.ts";
-import { systemClock } from "../../platform/host/system-clock.ts";
+import { publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import { startNetwork } from "#platform/host/network/start-network.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { makeLibrary } from "#test/lab/lab-libraries.ts";
+import { type BareBoard, startBareBoard } from "#test/support/platform/host/bare-board.ts";
+import { bareBoardContext } from "#test/support/platform/host/bare-board-context.ts";
+import { homeGateway, startHome, TestLan } from "#test/support/platform/host/test-lan.ts";
 
 const ending: (() => Promise<unknown>)[] = [];
 afterEach(async () => {

@@ -2,14 +2,14 @@
  * Finds voters on the LAN for boards that reach none at a known address. A fleet with a shared broker does not need
  * this.
  */
-import { hostOf } from "../../lib/endpoint.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { systemClock } from "../../platform/host/system-clock.ts";
-import { answerBoards } from "../../platform/lan/answer-boards.ts";
-import { votersOnLan } from "../../platform/lan/ask-lan.ts";
-import { createLanOpener } from "../../platform/lan/lan-socket.ts";
-import { seekVoters } from "../../platform/lan/seek-voters.ts";
-import { type FleetKey, mdnsServiceName } from "../../platform/lan/voter-records.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import type { Board } from "#platform/board/board.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { answerBoards } from "#platform/lan/answer-boards.ts";
+import { votersOnLan } from "#platform/lan/ask-lan.ts";
+import { createLanOpener } from "#platform/lan/lan-socket.ts";
+import { seekVoters } from "#platform/lan/seek-voters.ts";
+import { type FleetKey, mdnsServiceName } from "#platform/lan/voter-records.ts";
 
 /** Answers boards that search the LAN for a voter with the CA `caPem`, until the signal aborts. Never rejects. */
 export async function answerOnLan(board: Board, signal: AbortSignal, caPem?: string): Promise<void> {

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { podObject } from "../../../test/support/agent/test-board.ts";
-import { passTime } from "../../../test/support/lib/pass-time.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { silentLogger } from "../../lib/logger.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { letPodsStart, mayPodsGoFirst } from "./let-pods-start.ts";
 
 function startWaiting(isAlone: boolean) {

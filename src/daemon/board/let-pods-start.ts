@@ -1,11 +1,11 @@
 /** Leaves a board that has just booted to its pods for a while. Its voter's start takes as much processor time as ten pods. */
 import { once } from "node:events";
-import type { SliceView } from "../../agent/slice/slice-view.ts";
-import type { Agent } from "../../agent/start-agent.ts";
-import { usesApi } from "../../agent/voter-wait.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import { type Clock, endsWithin } from "../../lib/clock.ts";
-import type { Logger } from "../../lib/logger.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
+import type { Agent } from "#agent/start-agent.ts";
+import { usesApi } from "#agent/voter-wait.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { type Clock, endsWithin } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
 
 /** A third of the time for which the pods of other boards wait for a voter (`VoterWait`), which may be this one. */
 const inFleetMsMax = 5_000;

@@ -2,10 +2,10 @@
  * Updates the board's own files after a change of its address. The agent and the voter report the new address to the
  * fleet.
  */
-import type { BoardIdentity } from "../../platform/host/board-identity.ts";
-import { writeKubeconfig } from "../../platform/host/clients/kubeconfig.ts";
-import { readKubeconfig } from "../../platform/host/clients/read-kubeconfig.ts";
-import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import type { BoardIdentity } from "#platform/host/board-identity.ts";
+import { writeKubeconfig } from "#platform/host/clients/kubeconfig.ts";
+import { readKubeconfig } from "#platform/host/clients/read-kubeconfig.ts";
+import type { FleetDirectory } from "#platform/host/fleet-directory.ts";
 
 /** Writes the new address to the board's files. The identity file is last, so all steps repeat after a power cut. */
 export async function moveBoard(directory: FleetDirectory, identity: BoardIdentity, address: string): Promise<void> {

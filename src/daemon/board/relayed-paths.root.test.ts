@@ -6,15 +6,15 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
-import { type BareBoard, inSandbox, startBareBoard } from "../../../test/support/platform/host/bare-board.ts";
-import { bareBoardContext } from "../../../test/support/platform/host/bare-board-context.ts";
-import { networkState } from "../../../test/support/platform/host/network-state.ts";
-import { homeGateway, startHome, TestLan } from "../../../test/support/platform/host/test-lan.ts";
-import { endpointAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
-import type { BoardNetwork } from "../../network/board-network.ts";
-import { type MeshNode, rotationAnnotation } from "../../network/render/mesh.ts";
-import { startNetwork } from "../../platform/host/network/start-network.ts";
-import { systemClock } from "../../platform/host/system-clock.ts";
+import { endpointAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import type { BoardNetwork } from "#network/board-network.ts";
+import { type MeshNode, rotationAnnotation } from "#network/render/mesh.ts";
+import { startNetwork } from "#platform/host/network/start-network.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { type BareBoard, inSandbox, startBareBoard } from "#test/support/platform/host/bare-board.ts";
+import { bareBoardContext } from "#test/support/platform/host/bare-board-context.ts";
+import { networkState } from "#test/support/platform/host/network-state.ts";
+import { homeGateway, startHome, TestLan } from "#test/support/platform/host/test-lan.ts";
 import { readMeshPeers } from "../commands/mesh-peers.ts";
 
 const ending: (() => Promise<unknown>)[] = [];

@@ -1,16 +1,16 @@
 /** Obtains the next certificate of a board, and of a voter's administrator. */
 
 import { createPublicKey } from "node:crypto";
-import { hostOf } from "../../lib/endpoint.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { sameJson } from "../../lib/same-json.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { writeKubeconfig } from "../../platform/host/clients/kubeconfig.ts";
-import { readKubeconfig, votersOfKubeconfig } from "../../platform/host/clients/read-kubeconfig.ts";
-import { homeOrder } from "../../platform/mqtt/home-order.ts";
-import { createCsrForKey } from "../../platform/pki/board-key.ts";
-import { isSignedBy } from "../../platform/pki/succession.ts";
-import { renewAnswerSchema, renewPath } from "../../protocol/operations-exchange.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { messageOf } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { Board } from "#platform/board/board.ts";
+import { writeKubeconfig } from "#platform/host/clients/kubeconfig.ts";
+import { readKubeconfig, votersOfKubeconfig } from "#platform/host/clients/read-kubeconfig.ts";
+import { homeOrder } from "#platform/mqtt/home-order.ts";
+import { createCsrForKey } from "#platform/pki/board-key.ts";
+import { isSignedBy } from "#platform/pki/succession.ts";
+import { renewAnswerSchema, renewPath } from "#protocol/operations-exchange.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 import { askVoters } from "./ask-voters.ts";
 

@@ -1,10 +1,10 @@
 import { readFile } from "node:fs/promises";
-import type { InitOptions } from "../../cli/cli-actions.ts";
-import { type Endpoint, parseEndpoint } from "../../lib/endpoint.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
-import type { Board } from "../../platform/board/board.ts";
-import type { TlsCredentials } from "../../platform/mqtt/tls-credentials.ts";
-import type { SharedBroker } from "../../protocol/join-exchange.ts";
+import type { InitOptions } from "#cli/cli-actions.ts";
+import { type Endpoint, parseEndpoint } from "#lib/endpoint.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import type { Board } from "#platform/board/board.ts";
+import type { TlsCredentials } from "#platform/mqtt/tls-credentials.ts";
+import type { SharedBroker } from "#protocol/join-exchange.ts";
 
 /** Returns the settings for connecting to the fleet's shared broker; undefined if each voter has its own. */
 export function sharedBrokerOf({

@@ -5,16 +5,16 @@
 
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { type Clock, delay } from "../../lib/clock.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import { HealthTable } from "../../lib/parts/health-table.ts";
-import { resetKeepingData } from "../../lib/reset-advice.ts";
-import { combineParts, startLoop } from "../../platform/board/board-part.ts";
-import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
-import { openRuntime } from "../../platform/docker/open-runtime.ts";
-import type { BoardIdentity } from "../../platform/host/board-identity.ts";
-import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { HealthTable } from "#lib/parts/health-table.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
+import { combineParts, startLoop } from "#platform/board/board-part.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import type { BoardIdentity } from "#platform/host/board-identity.ts";
+import type { FleetDirectory } from "#platform/host/fleet-directory.ts";
 import { removeServers } from "../commands/reset.ts";
 import { startHealthRecord } from "./parts/health-record.ts";
 import { stopPods } from "./stop-pods.ts";

@@ -1,5 +1,5 @@
-import { label } from "../../agent/pod/observed-pod.ts";
-import type { Runtime } from "../../agent/ports/runtime.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import type { Runtime } from "#agent/ports/runtime.ts";
 
 /** Stops the pods without an agent: each container gets its pod's grace period, and no hook runs. */
 export async function stopPods(runtime: Runtime): Promise<void> {

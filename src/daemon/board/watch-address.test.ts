@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { type AddressQuestion, waitForNewAddress } from "./watch-address.ts";
 
 /** A board at 192.168.1.11 whose interface `eth0` changes as a test says. */

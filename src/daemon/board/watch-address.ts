@@ -1,13 +1,13 @@
 /** Notices a change of the board's address, such as by a new DHCP lease, and the return of its own one. */
 import { networkInterfaces, uptime } from "node:os";
-import { doublingMs } from "../../lib/backoff.ts";
-import { type Clock, delay, msUntilNextInterval, pulseMs } from "../../lib/clock.ts";
-import { sameJson } from "../../lib/same-json.ts";
-import type { BoardIdentity } from "../../platform/host/board-identity.ts";
-import type { KnownAddress } from "../../platform/host/known-addresses.ts";
-import { readKernelFile } from "../../platform/host/measurements/kernel-text.ts";
-import { chooseAddress, linkOf, updateKnownAddresses } from "../../platform/host/network/choose-address.ts";
-import type { Interfaces } from "../../platform/host/network/own-address.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import { type Clock, delay, msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { BoardIdentity } from "#platform/host/board-identity.ts";
+import type { KnownAddress } from "#platform/host/known-addresses.ts";
+import { readKernelFile } from "#platform/host/measurements/kernel-text.ts";
+import { chooseAddress, linkOf, updateKnownAddresses } from "#platform/host/network/choose-address.ts";
+import type { Interfaces } from "#platform/host/network/own-address.ts";
 
 const checkEveryMs = 2 * pulseMs;
 /** How long a new address must last. A reconnected cable brings the old address back within this time. */

@@ -1,27 +1,27 @@
 /** One request of a board whose token only lets it ask. The board keeps its key, and so its ID, for as long as it waits. */
-import { ApiError } from "../../api/api-error.ts";
-import type { JoinOptions } from "../../cli/cli-actions.ts";
-import { ApprovalPending, UsageError } from "../../lib/errors.ts";
-import { formatTokenCredential } from "../../lib/join-token.ts";
-import { toOneLine } from "../../lib/one-line.ts";
-import { sameJson } from "../../lib/same-json.ts";
-import { readBoardFacts } from "../../platform/host/measurements/board-facts.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { JoinOptions } from "#cli/cli-actions.ts";
+import { ApprovalPending, UsageError } from "#lib/errors.ts";
+import { formatTokenCredential } from "#lib/join-token.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { readBoardFacts } from "#platform/host/measurements/board-facts.ts";
 import {
   readWaitingKey,
   readWaitingRecord,
   removeWaitingFiles,
   writeWaitingKey,
   writeWaitingRecord,
-} from "../../platform/host/waiting-record.ts";
-import { createCsrForKey, createKeyAndCsr } from "../../platform/pki/board-key.ts";
-import { hashCsrKey } from "../../platform/pki/fleet-authority.ts";
+} from "#platform/host/waiting-record.ts";
+import { createCsrForKey, createKeyAndCsr } from "#platform/pki/board-key.ts";
+import { hashCsrKey } from "#platform/pki/fleet-authority.ts";
 import {
   askerLengthMax,
   type JoinRequest,
   type PendingAnswer,
   toBoardId,
   type WaitingRecord,
-} from "../../protocol/join-exchange.ts";
+} from "#protocol/join-exchange.ts";
 
 const retryAdvice = "then start this board or `bramble join` again";
 

@@ -2,15 +2,15 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { plainContainer } from "../../../test/support/agent/plain-container.ts";
-import { label } from "../../agent/pod/observed-pod.ts";
-import { SimulatedRuntime } from "../../capabilities/demo/board/simulated-runtime.ts";
-import { type EngineName, podmanSettingsPath } from "../../lib/engines.ts";
-import { configuredEngine } from "../../platform/docker/engine-socket.ts";
-import { openRuntime } from "../../platform/docker/open-runtime.ts";
-import { runCommand } from "../../platform/host/run-command.ts";
-import { systemClock } from "../../platform/host/system-clock.ts";
-import { podmanFiles } from "../../platform/podman/podman-files.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { type EngineName, podmanSettingsPath } from "#lib/engines.ts";
+import { configuredEngine } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { podmanFiles } from "#platform/podman/podman-files.ts";
+import { plainContainer } from "#test/support/agent/plain-container.ts";
 import { chooseEngine, type EngineContext } from "./choose-engine.ts";
 
 let root = "";

@@ -1,24 +1,24 @@
 /** `bramble engine`: changes the board's container engine. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { systemLogDirectory } from "../../agent/logs/log-links.ts";
-import { label } from "../../agent/pod/observed-pod.ts";
-import { type Runtime, RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
-import type { EngineChoice } from "../../cli/cli-actions.ts";
-import { engines } from "../../lib/engines.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { configuredEngine } from "../../platform/docker/engine-socket.ts";
-import { openRuntime } from "../../platform/docker/open-runtime.ts";
-import { directoryRoot } from "../../platform/host/doctor/directory-root.ts";
-import { isProgramInstalled, type ProcessContext, thisProcess } from "../../platform/host/doctor/requirement-facts.ts";
-import { isBrambleRunning } from "../../platform/host/local-commands.ts";
-import { commandSucceeds, runCommand } from "../../platform/host/run-command.ts";
+import { systemLogDirectory } from "#agent/logs/log-links.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { type Runtime, RuntimeUnavailableError } from "#agent/ports/runtime.ts";
+import type { EngineChoice } from "#cli/cli-actions.ts";
+import { engines } from "#lib/engines.ts";
+import { UsageError } from "#lib/errors.ts";
+import { configuredEngine } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { directoryRoot } from "#platform/host/doctor/directory-root.ts";
+import { isProgramInstalled, type ProcessContext, thisProcess } from "#platform/host/doctor/requirement-facts.ts";
+import { isBrambleRunning } from "#platform/host/local-commands.ts";
+import { commandSucceeds, runCommand } from "#platform/host/run-command.ts";
 import {
   installPodmanService,
   removePodmanService,
   runsSystemd,
   type ServiceContext,
-} from "../../platform/podman/podman-service.ts";
+} from "#platform/podman/podman-service.ts";
 import { stopPods } from "../board/stop-pods.ts";
 import { removePods } from "./reset.ts";
 

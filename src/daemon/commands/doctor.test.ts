@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { type FakeRoot, fakeEngine, fakeRoot } from "../../../test/support/platform/host/fake-root.ts";
-import { raspberryPi, raspberryPiEngine, raspberryPiLinks } from "../../../test/support/platform/host/raspberry-pi.ts";
-import type { DoctorOptions } from "../../cli/cli-actions.ts";
-import { unmanagedLinks } from "../../doctor/checks/neighbours.ts";
+import type { DoctorOptions } from "#cli/cli-actions.ts";
+import { unmanagedLinks } from "#doctor/checks/neighbours.ts";
+import { type FakeRoot, fakeEngine, fakeRoot } from "#test/support/platform/host/fake-root.ts";
+import { raspberryPi, raspberryPiEngine, raspberryPiLinks } from "#test/support/platform/host/raspberry-pi.ts";
 import { examineBoard } from "./doctor.ts";
 
 const options: DoctorOptions = {

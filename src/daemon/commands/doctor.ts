@@ -1,21 +1,21 @@
 /** `bramble doctor`: checks this board, applies safe fixes on request, and checks again. */
 
 import { join } from "node:path";
-import { describeWay } from "../../api/link-way.ts";
-import { defaultServiceCidr } from "../../api/services/service-range.ts";
-import type { DoctorOptions } from "../../cli/cli-actions.ts";
-import { checkLinkWay } from "../../doctor/checks/link-way.ts";
-import { checkMajority } from "../../doctor/checks/majority.ts";
-import { examineVoterOnly, runChecks } from "../../doctor/examine.ts";
-import { type AppliedFix, type DoctorReport, describeStep } from "../../doctor/finding.ts";
-import type { HostRoot } from "../../doctor/ports.ts";
-import { clockFloorMs } from "../../lib/fleet-clock.ts";
-import { applyFix } from "../../platform/host/doctor/apply-fix.ts";
-import { directoryRoot } from "../../platform/host/doctor/directory-root.ts";
-import { gatherHostFacts } from "../../platform/host/doctor/gather-host-facts.ts";
-import { type ProcessContext, thisProcess } from "../../platform/host/doctor/requirement-facts.ts";
-import { clockFloorFile, parseClockFloor } from "../../platform/host/fleet-directory.ts";
-import { parseVoterNames, voterNamesFile } from "../../platform/host/voter-names.ts";
+import { describeWay } from "#api/link-way.ts";
+import { defaultServiceCidr } from "#api/services/service-range.ts";
+import type { DoctorOptions } from "#cli/cli-actions.ts";
+import { checkLinkWay } from "#doctor/checks/link-way.ts";
+import { checkMajority } from "#doctor/checks/majority.ts";
+import { examineVoterOnly, runChecks } from "#doctor/examine.ts";
+import { type AppliedFix, type DoctorReport, describeStep } from "#doctor/finding.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { clockFloorMs } from "#lib/fleet-clock.ts";
+import { applyFix } from "#platform/host/doctor/apply-fix.ts";
+import { directoryRoot } from "#platform/host/doctor/directory-root.ts";
+import { gatherHostFacts } from "#platform/host/doctor/gather-host-facts.ts";
+import { type ProcessContext, thisProcess } from "#platform/host/doctor/requirement-facts.ts";
+import { clockFloorFile, parseClockFloor } from "#platform/host/fleet-directory.ts";
+import { parseVoterNames, voterNamesFile } from "#platform/host/voter-names.ts";
 import { type AskLan, askLan } from "../board/lan-discovery.ts";
 import { isVoterOnly, readMembership } from "./membership-facts.ts";
 import { findMissingVoters } from "./recover.ts";

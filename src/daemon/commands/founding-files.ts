@@ -1,11 +1,11 @@
 /** Creates the files of a fleet's first voter, for a new fleet or one restored from a snapshot. */
-import { serviceRangeOf } from "../../api/services/service-range.ts";
-import { writeKubeconfig } from "../../platform/host/clients/kubeconfig.ts";
-import type { FleetFiles } from "../../platform/host/fleet-directory.ts";
-import { bramble } from "../../platform/host/release.ts";
-import { createKeyAndCsr } from "../../platform/pki/board-key.ts";
-import { type AuthorityPems, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
-import type { VoterId } from "../../replication/ports.ts";
+import { serviceRangeOf } from "#api/services/service-range.ts";
+import { writeKubeconfig } from "#platform/host/clients/kubeconfig.ts";
+import type { FleetFiles } from "#platform/host/fleet-directory.ts";
+import { bramble } from "#platform/host/release.ts";
+import { createKeyAndCsr } from "#platform/pki/board-key.ts";
+import { type AuthorityPems, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import type { VoterId } from "#replication/ports.ts";
 
 type Identity = FleetFiles["identity"];
 

@@ -1,10 +1,10 @@
-import { defaultServiceCidr } from "../../api/services/service-range.ts";
-import { keyringText, newEncryptionKey } from "../../apiserver/encryption/keyring.ts";
-import type { InitOptions, NewBoard } from "../../cli/cli-actions.ts";
-import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { authorityProof } from "../../platform/pki/authority-proof.ts";
-import { type AuthorityPems, createFleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
-import type { FirstSignIn, LaptopRequest } from "../../protocol/first-sign-in.ts";
+import { defaultServiceCidr } from "#api/services/service-range.ts";
+import { keyringText, newEncryptionKey } from "#apiserver/encryption/keyring.ts";
+import type { InitOptions, NewBoard } from "#cli/cli-actions.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { authorityProof } from "#platform/pki/authority-proof.ts";
+import { type AuthorityPems, createFleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import type { FirstSignIn, LaptopRequest } from "#protocol/first-sign-in.ts";
 import { readSharedBroker } from "../board/shared-broker.ts";
 import { overlappingNetworks } from "../preflight.ts";
 import { foundingFiles } from "./founding-files.ts";

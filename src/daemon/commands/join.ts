@@ -3,24 +3,24 @@
  * everything has succeeded.
  */
 
-import { ApiError } from "../../api/api-error.ts";
-import type { LinkWay } from "../../api/link-way.ts";
-import { defaultPodCidr, type JoinOptions, type NewBoard } from "../../cli/cli-actions.ts";
-import { askInTurn } from "../../lib/ask-in-turn.ts";
-import { hostOf, portOf } from "../../lib/endpoint.ts";
-import { ApprovalPending, messageOf, UsageError } from "../../lib/errors.ts";
-import { formatTokenCredential } from "../../lib/join-token.ts";
-import { parseMembers } from "../../platform/host/board-identity.ts";
-import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
-import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { findProxyWay } from "../../platform/host/network/proxy-tunnel.ts";
-import { configuredProxies } from "../../platform/host/proxy-environment.ts";
-import { bramble } from "../../platform/host/release.ts";
-import { systemClock } from "../../platform/host/system-clock.ts";
-import type { VoterNames } from "../../platform/host/voter-names.ts";
-import { readWaitingRecord, removeWaitingFiles } from "../../platform/host/waiting-record.ts";
-import { fetchServerCa } from "../../platform/pki/authority-of-server.ts";
-import { createKeyAndCsr, isCertificateOf } from "../../platform/pki/board-key.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { LinkWay } from "#api/link-way.ts";
+import { defaultPodCidr, type JoinOptions, type NewBoard } from "#cli/cli-actions.ts";
+import { askInTurn } from "#lib/ask-in-turn.ts";
+import { hostOf, portOf } from "#lib/endpoint.ts";
+import { ApprovalPending, messageOf, UsageError } from "#lib/errors.ts";
+import { formatTokenCredential } from "#lib/join-token.ts";
+import { parseMembers } from "#platform/host/board-identity.ts";
+import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { findProxyWay } from "#platform/host/network/proxy-tunnel.ts";
+import { configuredProxies } from "#platform/host/proxy-environment.ts";
+import { bramble } from "#platform/host/release.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import type { VoterNames } from "#platform/host/voter-names.ts";
+import { readWaitingRecord, removeWaitingFiles } from "#platform/host/waiting-record.ts";
+import { fetchServerCa } from "#platform/pki/authority-of-server.ts";
+import { createKeyAndCsr, isCertificateOf } from "#platform/pki/board-key.ts";
 import {
   type JoinAnswer,
   type JoinRequest,
@@ -28,8 +28,8 @@ import {
   joinPath,
   type PendingAnswer,
   pendingAnswerSchema,
-} from "../../protocol/join-exchange.ts";
-import type { VoterId } from "../../replication/ports.ts";
+} from "#protocol/join-exchange.ts";
+import type { VoterId } from "#replication/ports.ts";
 import { hasKeptData } from "./kept-data.ts";
 import { describeBoard, type Machine, newVoterId, thisMachine } from "./new-board.ts";
 

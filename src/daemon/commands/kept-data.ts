@@ -1,7 +1,7 @@
 /** Recognizes the data that `--keep-data` has left in a data directory. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { listDirectory } from "../../agent/volumes/path-exists.ts";
+import { listDirectory } from "#agent/volumes/path-exists.ts";
 import { dataFolders } from "../lists/data-folders.ts";
 
 /** A folder named `volumes` is not enough, because other programs have one too. */

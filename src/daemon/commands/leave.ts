@@ -1,14 +1,14 @@
 /** `bramble leave`: removes this board from the fleet, then deletes its pods, network, keys and data. */
 
-import type { LeaveOptions } from "../../cli/cli-actions.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
-import { resetKeepingData } from "../../lib/reset-advice.ts";
-import { BoardCredentials } from "../../platform/board/board-credentials.ts";
-import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { type RunCommand, runCommand } from "../../platform/host/run-command.ts";
-import { hasServiceUnit } from "../../platform/host/service-unit.ts";
-import { listNamedEndpoints } from "../../platform/host/voter-names.ts";
-import { leavePath } from "../../protocol/operations-exchange.ts";
+import type { LeaveOptions } from "#cli/cli-actions.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
+import { BoardCredentials } from "#platform/board/board-credentials.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { type RunCommand, runCommand } from "#platform/host/run-command.ts";
+import { hasServiceUnit } from "#platform/host/service-unit.ts";
+import { listNamedEndpoints } from "#platform/host/voter-names.ts";
+import { leavePath } from "#protocol/operations-exchange.ts";
 import { askVoters, isFinalRefusal } from "../board/ask-voters.ts";
 import { readVoterRecord } from "../voter/voter-record.ts";
 import { requireStopped, resetBoard } from "./reset.ts";

@@ -1,10 +1,10 @@
 /** Finds the data that a reset would erase and that exists nowhere else. What the fleet does not confirm counts as that. */
 import { existsSync } from "node:fs";
-import type { LocalLosses, ResetOptions } from "../../cli/cli-actions.ts";
-import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { systemClock } from "../../platform/host/system-clock.ts";
-import { type Loss, listLosses } from "../../protocol/telemetry/data-losses.ts";
-import type { ClaimOverview, DirectoryOverview, Overview } from "../../protocol/telemetry/overview.ts";
+import type { LocalLosses, ResetOptions } from "#cli/cli-actions.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { type Loss, listLosses } from "#protocol/telemetry/data-losses.ts";
+import type { ClaimOverview, DirectoryOverview, Overview } from "#protocol/telemetry/overview.ts";
 import { type LocalData, readLocalData } from "../lists/data-folders.ts";
 import { readVoterRecord } from "../voter/voter-record.ts";
 import { readOwnNode } from "./own-node.ts";

@@ -2,10 +2,10 @@
 
 import { join } from "node:path";
 import { z } from "zod";
-import type { MembershipFacts } from "../../doctor/facts.ts";
-import type { HostRoot } from "../../doctor/ports.ts";
-import { type BoardIdentity, parseIdentity } from "../../platform/host/board-identity.ts";
-import { lenientArraySchema, parseIpListing } from "../../platform/host/network/parse-ip-listing.ts";
+import type { MembershipFacts } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { type BoardIdentity, parseIdentity } from "#platform/host/board-identity.ts";
+import { lenientArraySchema, parseIpListing } from "#platform/host/network/parse-ip-listing.ts";
 import type { AskLan } from "../board/lan-discovery.ts";
 import { parseVoterRecord, voterRecordFile } from "../voter/voter-record.ts";
 

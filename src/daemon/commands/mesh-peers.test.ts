@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { type RunCommand, runCommandWithPrefix } from "../../platform/host/run-command.ts";
+import { type RunCommand, runCommandWithPrefix } from "#platform/host/run-command.ts";
 import { readMeshPeers } from "./mesh-peers.ts";
 
 /** A real shell, which finds no program. `before` may define a `wg`. */

@@ -1,12 +1,12 @@
 /** Reads the board's WireGuard peers for `bramble mesh status`, without the running service and without a voter. */
-import type { MeshPeerStatus } from "../../cli/cli-actions.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { tunnelName } from "../../network/ports.ts";
-import { isDoorbell } from "../../network/render/peer-changes.ts";
-import { CommandError, type RunCommand, runCommand } from "../../platform/host/run-command.ts";
-import { parseTraffic } from "../../platform/wireguard/parse-dump.ts";
-import { peerRecordPath, readPeerRecord } from "../../platform/wireguard/peer-record.ts";
-import { runWg, timeoutStatus } from "../../platform/wireguard/run-wg.ts";
+import type { MeshPeerStatus } from "#cli/cli-actions.ts";
+import { UsageError } from "#lib/errors.ts";
+import { tunnelName } from "#network/ports.ts";
+import { isDoorbell } from "#network/render/peer-changes.ts";
+import { CommandError, type RunCommand, runCommand } from "#platform/host/run-command.ts";
+import { parseTraffic } from "#platform/wireguard/parse-dump.ts";
+import { peerRecordPath, readPeerRecord } from "#platform/wireguard/peer-record.ts";
+import { runWg, timeoutStatus } from "#platform/wireguard/run-wg.ts";
 
 /** Lists the peers by name. Throws `UsageError` if `wg` is missing, fails or needs root, or there is no mesh. */
 export async function readMeshPeers(

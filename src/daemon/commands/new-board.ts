@@ -1,11 +1,11 @@
 /** Determines the name and the address of a new board, for `init` and `join`, before anything is changed. */
 import { hostname, networkInterfaces } from "node:os";
-import type { NewBoardOptions } from "../../cli/cli-actions.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { type Interfaces, ownAddress } from "../../platform/host/network/own-address.ts";
-import { randomHex } from "../../platform/host/secure-random.ts";
-import { nodeNamePattern } from "../../protocol/join-exchange.ts";
-import type { VoterId } from "../../replication/ports.ts";
+import type { NewBoardOptions } from "#cli/cli-actions.ts";
+import { UsageError } from "#lib/errors.ts";
+import { type Interfaces, ownAddress } from "#platform/host/network/own-address.ts";
+import { randomHex } from "#platform/host/secure-random.ts";
+import { nodeNamePattern } from "#protocol/join-exchange.ts";
+import type { VoterId } from "#replication/ports.ts";
 
 export interface Machine {
   hostname(): string;

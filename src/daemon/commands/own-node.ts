@@ -1,24 +1,24 @@
 /** Reads this board's Node with the board's own certificate, which works without an administrator. */
 
 import { z } from "zod";
-import { ApiError } from "../../api/api-error.ts";
-import type { LinkWay } from "../../api/link-way.ts";
-import type { OwnNode } from "../../cli/cli-actions.ts";
-import { successBody } from "../../client/reply.ts";
-import { askInTurn } from "../../lib/ask-in-turn.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
-import type { HealthRow } from "../../lib/parts/fault.ts";
-import { listApiWays } from "../../platform/host/api-ways.ts";
-import type { BoardIdentity } from "../../platform/host/board-identity.ts";
-import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
-import { directoryRoot } from "../../platform/host/doctor/directory-root.ts";
-import { type BoardPki, FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { readHealthRecord } from "../../platform/host/health-record.ts";
-import { systemClock } from "../../platform/host/system-clock.ts";
-import { listNamedEndpoints } from "../../platform/host/voter-names.ts";
-import { readWaitingRecord } from "../../platform/host/waiting-record.ts";
-import { standingPath, standingSchema } from "../../protocol/operations-exchange.ts";
-import { type Overview, overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { LinkWay } from "#api/link-way.ts";
+import type { OwnNode } from "#cli/cli-actions.ts";
+import { successBody } from "#client/reply.ts";
+import { askInTurn } from "#lib/ask-in-turn.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
+import { listApiWays } from "#platform/host/api-ways.ts";
+import type { BoardIdentity } from "#platform/host/board-identity.ts";
+import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
+import { directoryRoot } from "#platform/host/doctor/directory-root.ts";
+import { type BoardPki, FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { readHealthRecord } from "#platform/host/health-record.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { listNamedEndpoints } from "#platform/host/voter-names.ts";
+import { readWaitingRecord } from "#platform/host/waiting-record.ts";
+import { standingPath, standingSchema } from "#protocol/operations-exchange.ts";
+import { type Overview, overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import { isFinalRefusal } from "../board/ask-voters.ts";
 import { findApiServersOnLan } from "../board/lan-discovery.ts";
 

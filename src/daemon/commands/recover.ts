@@ -1,12 +1,12 @@
 /** Asks the voter that runs on this machine about a lost majority. The voter's own key is the credential. */
-import type { ApiRequest } from "../../api/exchange.ts";
-import type { SurvivingVoter } from "../../cli/cli-actions.ts";
-import { successBody } from "../../client/reply.ts";
-import { FleetUnreachableError, UsageError } from "../../lib/errors.ts";
-import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
-import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { standingPath, standingSchema } from "../../protocol/operations-exchange.ts";
-import { recoveryPath, recoveryPlanSchema, voterLogPath, voterLogSchema } from "../../protocol/recovery-exchange.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import type { SurvivingVoter } from "#cli/cli-actions.ts";
+import { successBody } from "#client/reply.ts";
+import { FleetUnreachableError, UsageError } from "#lib/errors.ts";
+import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { standingPath, standingSchema } from "#protocol/operations-exchange.ts";
+import { recoveryPath, recoveryPlanSchema, voterLogPath, voterLogSchema } from "#protocol/recovery-exchange.ts";
 
 const doctorMsMax = 3_000;
 

@@ -3,9 +3,9 @@ import { mkdir, mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { containerSubPathDirectory, mountSubPath } from "../../agent/volumes/sub-path.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
+import { containerSubPathDirectory, mountSubPath } from "#agent/volumes/sub-path.ts";
+import { UsageError } from "#lib/errors.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
 import { removeData } from "./remove-data.ts";
 import { uninstallBramble } from "./uninstall.ts";
 

@@ -2,11 +2,11 @@
 
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { podsWithFiles } from "../../agent/pod/pods-with-files.ts";
-import type { Mounts } from "../../agent/ports/files.ts";
-import { removeSubPathMountPoints } from "../../agent/volumes/sub-path.ts";
-import type { ResetOptions } from "../../cli/cli-actions.ts";
-import { identityFile } from "../../platform/host/fleet-directory.ts";
+import { podsWithFiles } from "#agent/pod/pods-with-files.ts";
+import type { Mounts } from "#agent/ports/files.ts";
+import { removeSubPathMountPoints } from "#agent/volumes/sub-path.ts";
+import type { ResetOptions } from "#cli/cli-actions.ts";
+import { identityFile } from "#platform/host/fleet-directory.ts";
 import { dataFolders } from "../lists/data-folders.ts";
 
 /** The folders that containers still need if the pods are kept. */

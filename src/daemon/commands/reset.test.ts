@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { plainSpec } from "../../../test/support/agent/stream-bench.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { label } from "../../agent/pod/observed-pod.ts";
-import { SimulatedRuntime } from "../../capabilities/demo/board/simulated-runtime.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { plainSpec } from "#test/support/agent/stream-bench.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { removeContainers } from "./reset.ts";
 
 it.each([

@@ -1,8 +1,8 @@
 /** Looks for running voters of the fleet that a snapshot comes from. */
-import type { SnapshotHeader } from "../../apiserver/operations/snapshot-file.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
-import { verifiedRekey } from "../../platform/pki/succession.ts";
+import type { SnapshotHeader } from "#apiserver/operations/snapshot-file.ts";
+import { UsageError } from "#lib/errors.ts";
+import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
+import { verifiedRekey } from "#platform/pki/succession.ts";
 import { fetchSuccession } from "../rekey/fetch-succession.ts";
 
 const answerMsMax = 3_000;

@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, expect, it, vi } from "vitest";
-import { brambleCommand } from "../../../test/support/cli/bramble-command.ts";
-import { defaultPorts } from "../../api/services/kept-ports.ts";
-import type { RunOptions } from "../../cli/cli-actions.ts";
+import { defaultPorts } from "#api/services/kept-ports.ts";
+import type { RunOptions } from "#cli/cli-actions.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
 import { readSettingsFacts } from "./settings-facts.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "bramble-settings-"));

@@ -3,10 +3,10 @@ import { existsSync } from "node:fs";
 import { access, constants, stat, statfs } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { dirname, join } from "node:path";
-import type { CliActions, SettingsFacts } from "../../cli/cli-actions.ts";
-import { defaultDataDir } from "../../cli/shared-options.ts";
-import { hasErrorCode, messageOf } from "../../lib/errors.ts";
-import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import type { CliActions, SettingsFacts } from "#cli/cli-actions.ts";
+import { defaultDataDir } from "#cli/shared-options.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
 
 export const readSettingsFacts: CliActions["settingsFacts"] = async ({ dataDir, auditLog }) => {
   const auditFault = auditLog === undefined ? undefined : await whyNotWritable(auditLog, "file");

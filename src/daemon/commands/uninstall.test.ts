@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { uninstallBramble } from "./uninstall.ts";
 
 let root = "";

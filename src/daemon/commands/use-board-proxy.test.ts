@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { configuredProxies } from "../../platform/host/proxy-environment.ts";
+import { configuredProxies } from "#platform/host/proxy-environment.ts";
 import { useBoardProxy } from "./use-board-proxy.ts";
 
 it.each([

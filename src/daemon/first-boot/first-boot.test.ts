@@ -3,12 +3,12 @@ import { mkdir, mkdtemp, open, readFile, rm, stat, truncate, writeFile } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
-import { ApiError } from "../../api/api-error.ts";
-import type { JoinOptions } from "../../cli/cli-actions.ts";
-import { readConfigurationFile } from "../../cli/configuration-file.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { seededRandom } from "../../lib/random.ts";
-import { configuredProxies, setProxy } from "../../platform/host/proxy-environment.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { JoinOptions } from "#cli/cli-actions.ts";
+import { readConfigurationFile } from "#cli/configuration-file.ts";
+import { UsageError } from "#lib/errors.ts";
+import { seededRandom } from "#lib/random.ts";
+import { configuredProxies, setProxy } from "#platform/host/proxy-environment.ts";
 import { type FirstBootBoard, firstBoot } from "./first-boot.ts";
 
 const token = `BR1${"0f".repeat(32)}::abcdef.0123456789abcdef`;

@@ -3,7 +3,7 @@
 import * as fs from "node:fs";
 import { access, chmod, mkdir, open, readdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { ApiError } from "../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import {
   type BootFile,
   bootFileName,
@@ -12,32 +12,25 @@ import {
   readBootFile,
   saveLogScript,
   withoutSecrets,
-} from "../../cli/boot-file.ts";
+} from "#cli/boot-file.ts";
 import {
   defaultPodCidr,
   type FirstBootOptions,
   type InitOptions,
   type JoinOptions,
   type NewBoard,
-} from "../../cli/cli-actions.ts";
-import { defaultConfigurationPath } from "../../cli/configuration-file.ts";
-import { approvalRetries } from "../../cli/join-patiently.ts";
-import type { SettingsMistake } from "../../cli/settings-file.ts";
-import { assert } from "../../lib/assert.ts";
-import { backoffMs } from "../../lib/backoff.ts";
-import {
-  ApprovalPending,
-  hasErrorCode,
-  ignoreMissing,
-  messageOf,
-  TerminalError,
-  UsageError,
-} from "../../lib/errors.ts";
-import type { Random } from "../../lib/random.ts";
-import { readUserFile } from "../../lib/read-user-file.ts";
-import { setProxy } from "../../platform/host/proxy-environment.ts";
-import type { RunCommand } from "../../platform/host/run-command.ts";
-import { writeDurably } from "../../platform/host/write-durably.ts";
+} from "#cli/cli-actions.ts";
+import { defaultConfigurationPath } from "#cli/configuration-file.ts";
+import { approvalRetries } from "#cli/join-patiently.ts";
+import type { SettingsMistake } from "#cli/settings-file.ts";
+import { assert } from "#lib/assert.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import { ApprovalPending, hasErrorCode, ignoreMissing, messageOf, TerminalError, UsageError } from "#lib/errors.ts";
+import type { Random } from "#lib/random.ts";
+import { readUserFile } from "#lib/read-user-file.ts";
+import { setProxy } from "#platform/host/proxy-environment.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
 import { hostNameOf, type SystemFile, systemFiles } from "./system-files.ts";
 
 const retries = { delayMsMin: 2_000, delayMsMax: 60_000 };

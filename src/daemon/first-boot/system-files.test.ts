@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { BootFile } from "../../cli/boot-file.ts";
-import { parseJoinToken } from "../../lib/join-token.ts";
+import type { BootFile } from "#cli/boot-file.ts";
+import { parseJoinToken } from "#lib/join-token.ts";
 import { hostNameOf, systemFiles } from "./system-files.ts";
 
 const token = parseJoinToken(`BR1${"0f".repeat(32)}::abcdef.0123456789abcdef`);

@@ -1,6 +1,6 @@
 /** Builds the system files of a Debian board from `bramble.yaml`. Does no I/O. */
 import { pbkdf2Sync } from "node:crypto";
-import type { BootFile, WifiNetwork, WiredNetwork } from "../../cli/boot-file.ts";
+import type { BootFile, WifiNetwork, WiredNetwork } from "#cli/boot-file.ts";
 
 export interface SystemFile {
   /** An absolute path. */

@@ -3,10 +3,10 @@
 import { readFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
-import { defaultPorts } from "../../api/services/kept-ports.ts";
-import { findCurrentAddress } from "../../platform/host/network/current-address.ts";
-import { runCommand } from "../../platform/host/run-command.ts";
-import { systemRandom } from "../../platform/host/system-clock.ts";
+import { defaultPorts } from "#api/services/kept-ports.ts";
+import { findCurrentAddress } from "#platform/host/network/current-address.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { systemRandom } from "#platform/host/system-clock.ts";
 import { initFleet } from "../commands/init.ts";
 import { joinFleet } from "../commands/join.ts";
 import { bootImageLoaders } from "../lists/first-boot.ts";

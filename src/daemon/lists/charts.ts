@@ -1,9 +1,9 @@
 /** The charts that a voter keeps, and their route in its API. */
-import type { ApiPlugin } from "../../apiserver/api-plugin.ts";
-import { chartsRoutePlugin } from "../../capabilities/history/leader/charts/charts-route.ts";
-import { FleetCharts, type FleetChartsOptions } from "../../capabilities/history/leader/charts/fleet-charts.ts";
-import { DiskChartsFile } from "../../capabilities/history/linux/charts-file.ts";
-import type { Board } from "../../platform/board/board.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { chartsRoutePlugin } from "#capabilities/history/leader/charts/charts-route.ts";
+import { FleetCharts, type FleetChartsOptions } from "#capabilities/history/leader/charts/fleet-charts.ts";
+import { DiskChartsFile } from "#capabilities/history/linux/charts-file.ts";
+import type { Board } from "#platform/board/board.ts";
 
 export type ChartsReader = FleetCharts["read"];
 

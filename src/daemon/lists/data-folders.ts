@@ -1,6 +1,6 @@
 /** The folders of the data directory with users' data, which `--keep-data` keeps. */
-import type { LocalDirectory } from "../../capabilities/volumes/linux/local-directories.ts";
-import { type Loss, toBacklogLoss } from "../../protocol/telemetry/data-losses.ts";
+import type { LocalDirectory } from "#capabilities/volumes/linux/local-directories.ts";
+import { type Loss, toBacklogLoss } from "#protocol/telemetry/data-losses.ts";
 
 export const dataFolders: readonly string[] = ["volumes", "copies", "bridges"];
 
@@ -11,11 +11,9 @@ export interface LocalData {
 
 /** Reads from the disk which data these folders have. `keepsVolumes` leaves out the folder `volumes`. */
 export async function readLocalData(dataDir: string, keepsVolumes: boolean): Promise<LocalData> {
-  const { listLocalDirectories, listLocalTrash } = await import(
-    "../../capabilities/volumes/linux/local-directories.ts"
-  );
-  const { readLocalBridges } = await import("../../capabilities/bridges/linux/monitor/local-summaries.ts");
-  const { describeLocalBacklog } = await import("../../capabilities/bridges/cli/protect-backlogs.ts");
+  const { listLocalDirectories, listLocalTrash } = await import("#capabilities/volumes/linux/local-directories.ts");
+  const { readLocalBridges } = await import("#capabilities/bridges/linux/monitor/local-summaries.ts");
+  const { describeLocalBacklog } = await import("#capabilities/bridges/cli/protect-backlogs.ts");
   const ofVolumes = keepsVolumes ? [] : await listLocalDirectories(`${dataDir}/volumes`);
   const bridges = await readLocalBridges(dataDir);
   return {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { BoardServices } from "../../lib/parts/part-service.ts";
-import type { BoardPart } from "../../platform/board/board-part.ts";
-import { findOrderViolations } from "../../platform/board/start-parts.ts";
+import { BoardServices } from "#lib/parts/part-service.ts";
+import type { BoardPart } from "#platform/board/board-part.ts";
+import { findOrderViolations } from "#platform/board/start-parts.ts";
 import { membershipService } from "../board/board-services.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 import { laterParts, podParts } from "./parts.ts";

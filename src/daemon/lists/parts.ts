@@ -1,31 +1,31 @@
 /** The parts of a board. They start in this order and stop in reverse; `startParts` checks their dependencies. */
 
-import { backupsPart, savedPathsPart } from "../../capabilities/backups/linux/backups-part.ts";
-import { boardJobsPart } from "../../capabilities/board-jobs/linux/board-jobs-part.ts";
-import { boardSettingsPart } from "../../capabilities/board-settings/linux/settings-part.ts";
-import { bridgesPart } from "../../capabilities/bridges/linux/bridges-part.ts";
+import { backupsPart, savedPathsPart } from "#capabilities/backups/linux/backups-part.ts";
+import { boardJobsPart } from "#capabilities/board-jobs/linux/board-jobs-part.ts";
+import { boardSettingsPart } from "#capabilities/board-settings/linux/settings-part.ts";
+import { bridgesPart } from "#capabilities/bridges/linux/bridges-part.ts";
 import {
   composeNetworkPart,
   composePart,
   dockerResolverPart,
   podNamesPart,
-} from "../../capabilities/compose/linux/compose-part.ts";
-import { devicesPart } from "../../capabilities/devices/linux/devices-part.ts";
-import { historyPart } from "../../capabilities/history/linux/history-part.ts";
-import { imagesPart } from "../../capabilities/images/linux/images-part.ts";
-import { ingressPart } from "../../capabilities/ingress/linux/ingress-part.ts";
-import { uplinkPart } from "../../capabilities/monitoring/linux/uplink-part.ts";
-import { namesPart } from "../../capabilities/names/linux/names-part.ts";
-import { remoteAccessPart } from "../../capabilities/remote-access/linux/remote-access-part.ts";
-import { rolloutsPart } from "../../capabilities/rollouts/linux/rollouts-part.ts";
-import { observerPart } from "../../capabilities/sites/linux/observer-part.ts";
-import { sitesPart } from "../../capabilities/sites/linux/sites-part.ts";
-import { upgradePart } from "../../capabilities/upgrades/linux/upgrade-part.ts";
-import { claimsPart } from "../../capabilities/volumes/linux/claims-part.ts";
-import { copiesPart } from "../../capabilities/volumes/linux/copies-part.ts";
-import { formerFoldersPart } from "../../capabilities/volumes/linux/former-folders-part.ts";
-import { volumesPart } from "../../capabilities/volumes/linux/volumes-part.ts";
-import type { BoardPart } from "../../platform/board/board-part.ts";
+} from "#capabilities/compose/linux/compose-part.ts";
+import { devicesPart } from "#capabilities/devices/linux/devices-part.ts";
+import { historyPart } from "#capabilities/history/linux/history-part.ts";
+import { imagesPart } from "#capabilities/images/linux/images-part.ts";
+import { ingressPart } from "#capabilities/ingress/linux/ingress-part.ts";
+import { uplinkPart } from "#capabilities/monitoring/linux/uplink-part.ts";
+import { namesPart } from "#capabilities/names/linux/names-part.ts";
+import { remoteAccessPart } from "#capabilities/remote-access/linux/remote-access-part.ts";
+import { rolloutsPart } from "#capabilities/rollouts/linux/rollouts-part.ts";
+import { observerPart } from "#capabilities/sites/linux/observer-part.ts";
+import { sitesPart } from "#capabilities/sites/linux/sites-part.ts";
+import { upgradePart } from "#capabilities/upgrades/linux/upgrade-part.ts";
+import { claimsPart } from "#capabilities/volumes/linux/claims-part.ts";
+import { copiesPart } from "#capabilities/volumes/linux/copies-part.ts";
+import { formerFoldersPart } from "#capabilities/volumes/linux/former-folders-part.ts";
+import { volumesPart } from "#capabilities/volumes/linux/volumes-part.ts";
+import type { BoardPart } from "#platform/board/board-part.ts";
 import { boardCertificatesPart } from "../board/parts/certificates.ts";
 import { boardClockPart } from "../board/parts/clock.ts";
 import { connectionTablePart } from "../board/parts/connection-table.ts";

@@ -1,7 +1,7 @@
 /** The changes that `bramble snapshot restore` and `bramble voters recover` make to the state, before any voter runs. */
-import { planRestoreChanges } from "../../capabilities/backups/linux/restored-objects.ts";
-import { recordFleetRestore } from "../../capabilities/history/leader/happenings/fleet-restore.ts";
-import type { Mutation, StoreReader } from "../../store/types.ts";
+import { planRestoreChanges } from "#capabilities/backups/linux/restored-objects.ts";
+import { recordFleetRestore } from "#capabilities/history/leader/happenings/fleet-restore.ts";
+import type { Mutation, StoreReader } from "#store/types.ts";
 
 export const snapshotAmendments: readonly ((reader: StoreReader) => Promise<readonly Mutation[]>)[] = [
   planRestoreChanges,

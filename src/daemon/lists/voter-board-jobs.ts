@@ -1,15 +1,15 @@
 /** Joins the boards' reports about BoardJobs to a voter's API server, telemetry and leader. */
 
-import { nodeResource } from "../../api/kinds/node.ts";
-import { FleetReports } from "../../capabilities/board-jobs/leader/fleet-reports.ts";
-import { boardJobsLeader } from "../../capabilities/board-jobs/leader/reconcile.ts";
-import { runPeers } from "../../capabilities/board-jobs/leader/run-peers.ts";
-import { runTablePlugin } from "../../capabilities/board-jobs/leader/serve-run-table.ts";
-import { boardJobsTelemetry } from "../../capabilities/board-jobs/leader/telemetry/board-jobs-telemetry.ts";
-import type { LeaderContext } from "../../controllers/controller-extension.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { BoardStreams } from "../../protocol/board-stream.ts";
-import type { TelemetryExtension } from "../../telemetry/extension.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { FleetReports } from "#capabilities/board-jobs/leader/fleet-reports.ts";
+import { boardJobsLeader } from "#capabilities/board-jobs/leader/reconcile.ts";
+import { runPeers } from "#capabilities/board-jobs/leader/run-peers.ts";
+import { runTablePlugin } from "#capabilities/board-jobs/leader/serve-run-table.ts";
+import { boardJobsTelemetry } from "#capabilities/board-jobs/leader/telemetry/board-jobs-telemetry.ts";
+import type { LeaderContext } from "#controllers/controller-extension.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 
 export type VoterBoardJobs = ReturnType<typeof openVoterBoardJobs>;
 

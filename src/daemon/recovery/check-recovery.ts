@@ -1,12 +1,12 @@
 /** Asks the other voters whether the majority is really lost, and whether this voter is the best survivor. */
-import { ApiError } from "../../api/api-error.ts";
-import type { ApiReply } from "../../api/exchange.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { standingPath } from "../../protocol/operations-exchange.ts";
-import { type RecoveryPlan, type VoterLog, voterLogPath, voterLogSchema } from "../../protocol/recovery-exchange.ts";
-import { lastIndex, lastTerm } from "../../raft/log.ts";
-import type { Member } from "../../replication/ports.ts";
-import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply } from "#api/exchange.ts";
+import type { Board } from "#platform/board/board.ts";
+import { standingPath } from "#protocol/operations-exchange.ts";
+import { type RecoveryPlan, type VoterLog, voterLogPath, voterLogSchema } from "#protocol/recovery-exchange.ts";
+import { lastIndex, lastTerm } from "#raft/log.ts";
+import type { Member } from "#replication/ports.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
 import { type SurveyedVoter, whyNotRecoverable } from "./plan.ts";
 import { askVoter, identifyVoter } from "./reach-voter.ts";
 

@@ -3,14 +3,14 @@
  * for committed entries that its log lacks (`hasLostAcknowledged`). The voter then moves its log and state to
  * `quarantine/`, restarts, and asks for a new id. The recovered fleet refuses that, and so it goes on as a board.
  */
-import { delay } from "../../lib/clock.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { voterClientId } from "../../platform/mqtt/access.ts";
-import { MqttConnection } from "../../platform/mqtt/mqtt-connection.ts";
-import { voterTopic } from "../../platform/mqtt/topics.ts";
-import { encodeMessage } from "../../replication/encoding/message-codec.ts";
-import type { VoterId, VoterTransport } from "../../replication/ports.ts";
+import { delay } from "#lib/clock.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import type { Board } from "#platform/board/board.ts";
+import { voterClientId } from "#platform/mqtt/access.ts";
+import { MqttConnection } from "#platform/mqtt/mqtt-connection.ts";
+import { voterTopic } from "#platform/mqtt/topics.ts";
+import { encodeMessage } from "#replication/encoding/message-codec.ts";
+import type { VoterId, VoterTransport } from "#replication/ports.ts";
 
 /** A term and an index that no fleet reaches. */
 const beyondEveryLog = 2 ** 48;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { fleetObject } from "../../boards/slice/reductions.ts";
-import { dismissedVotersOfSlice, formerVotersOfSlice } from "../../platform/board/read-slice.ts";
+import { fleetObject } from "#boards/slice/reductions.ts";
+import { dismissedVotersOfSlice, formerVotersOfSlice } from "#platform/board/read-slice.ts";
 import { describeForBoards } from "./former-voters.ts";
 
 const voters = [{ node: "b2", address: "10.99.0.2:8883" }];

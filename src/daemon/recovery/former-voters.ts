@@ -1,7 +1,7 @@
 /** The record of the voters that lost their vote in a recovery. A fleet that was never recovered has none. */
 import { z } from "zod";
-import { type FormerVoters, type NamedVoter, namedVoterSchema } from "../../protocol/recovery-exchange.ts";
-import type { Mutation, StoreKey, StoreReader } from "../../store/types.ts";
+import { type FormerVoters, type NamedVoter, namedVoterSchema } from "#protocol/recovery-exchange.ts";
+import type { Mutation, StoreKey, StoreReader } from "#store/types.ts";
 
 export const formerVotersKey: StoreKey = "/bramble/former-voters";
 /** Every slice lists them, so the oldest are dropped. This is enough for six recoveries of five voters. */

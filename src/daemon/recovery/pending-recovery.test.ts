@@ -4,9 +4,9 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { createFleetAuthority } from "../../platform/pki/fleet-authority.ts";
-import type { VoterId } from "../../replication/ports.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { createFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import type { VoterId } from "#replication/ports.ts";
 import { foundingFiles } from "../commands/founding-files.ts";
 import { completeRecovery, listRemainingSteps, recoveryDirectory, savePendingRecovery } from "./pending-recovery.ts";
 

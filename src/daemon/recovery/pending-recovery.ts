@@ -6,10 +6,10 @@ import { existsSync } from "node:fs";
 import { readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { ignoreMissing } from "../../lib/errors.ts";
-import { parseMembers } from "../../platform/host/board-identity.ts";
-import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { syncDirectory, writeDurably } from "../../platform/host/write-durably.ts";
+import { ignoreMissing } from "#lib/errors.ts";
+import { parseMembers } from "#platform/host/board-identity.ts";
+import type { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { syncDirectory, writeDurably } from "#platform/host/write-durably.ts";
 import { quarantine } from "../voter/quarantine.ts";
 
 const pendingSchema = z.object({

@@ -1,5 +1,5 @@
 /** Decides whether a voter may recover its fleet, and which of two versions of a fleet goes on. Pure. */
-import type { Rival, VoterLog } from "../../protocol/recovery-exchange.ts";
+import type { Rival, VoterLog } from "#protocol/recovery-exchange.ts";
 
 type LogEnd = Pick<VoterLog, "term" | "index">;
 

@@ -1,10 +1,10 @@
 /** Requests from one voter to the API of another, which may be off, or belong to another version of the fleet. */
-import type { ApiReply, ApiRequest } from "../../api/exchange.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
-import { findVoterAt } from "../../platform/mqtt/probe-voter.ts";
-import type { VoterId } from "../../replication/ports.ts";
+import type { ApiReply, ApiRequest } from "#api/exchange.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import type { Board } from "#platform/board/board.ts";
+import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
+import { findVoterAt } from "#platform/mqtt/probe-voter.ts";
+import type { VoterId } from "#replication/ports.ts";
 
 /** Less than the 10 s for which a voter without a majority holds a request. */
 const answerMsMax = 5_000;

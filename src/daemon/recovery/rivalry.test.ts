@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import type { Board } from "../../platform/board/board.ts";
-import type { NamedVoter, Rival } from "../../protocol/recovery-exchange.ts";
-import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";
+import type { Board } from "#platform/board/board.ts";
+import type { NamedVoter, Rival } from "#protocol/recovery-exchange.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
 import { Rivalry } from "./rivalry.ts";
 
 const voter = (id: string): NamedVoter => ({ id, node: id.slice(0, 2), address: "" });

@@ -3,11 +3,11 @@
  * revision with one that the other side has sent, and sends none afterwards. Revisions only grow, so two voters never
  * yield to each other.
  */
-import { ApiError } from "../../api/api-error.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { type Rival, type RivalAnswer, rivalAnswerSchema, rivalPath } from "../../protocol/recovery-exchange.ts";
-import type { VoterId } from "../../replication/ports.ts";
-import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Board } from "#platform/board/board.ts";
+import { type Rival, type RivalAnswer, rivalAnswerSchema, rivalPath } from "#protocol/recovery-exchange.ts";
+import type { VoterId } from "#replication/ports.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
 import { confirmsRead } from "./check-recovery.ts";
 import { putFormerVoters, readFormerVoters, toNamedVoter } from "./former-voters.ts";
 import { outranks } from "./plan.ts";

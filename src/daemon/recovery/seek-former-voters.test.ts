@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished, vi } from "vitest";
-import { passTime } from "../../../test/support/lib/pass-time.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { boardRecordKey } from "../../apiserver/joining/board-record.ts";
-import { removedBoardKey } from "../../apiserver/joining/removed-boards.ts";
-import { objectKey } from "../../apiserver/storage/object-key.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { boardRecordKey } from "#apiserver/joining/board-record.ts";
+import { removedBoardKey } from "#apiserver/joining/removed-boards.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { formerVotersKey } from "./former-voters.ts";
 import { identifyVoter } from "./reach-voter.ts";
 import { type SearchOptions, seekFormerVoters } from "./seek-former-voters.ts";

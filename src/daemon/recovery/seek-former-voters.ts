@@ -2,18 +2,18 @@
  * The leader of a recovered fleet looks for the former voters, and takes their vote when they return. It cannot wait
  * for them to ask: two that return together elect a leader, and see no reason to.
  */
-import { nodeResource } from "../../api/kinds/node.ts";
-import { boardRecordKey, parseBoardRecord } from "../../apiserver/joining/board-record.ts";
-import { removedBoardKey } from "../../apiserver/joining/removed-boards.ts";
-import { objectKey } from "../../apiserver/storage/object-key.ts";
-import type { FleetPresence } from "../../boards/presence/fleet-presence.ts";
-import { delay } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { nodeOfVoter } from "../../lib/voter-id.ts";
-import type { Board } from "../../platform/board/board.ts";
-import type { VoterId, VoterTransport } from "../../replication/ports.ts";
-import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";
-import type { StoreReader } from "../../store/types.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { boardRecordKey, parseBoardRecord } from "#apiserver/joining/board-record.ts";
+import { removedBoardKey } from "#apiserver/joining/removed-boards.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import type { FleetPresence } from "#boards/presence/fleet-presence.ts";
+import { delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import { nodeOfVoter } from "#lib/voter-id.ts";
+import type { Board } from "#platform/board/board.ts";
+import type { VoterId, VoterTransport } from "#replication/ports.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
+import type { StoreReader } from "#store/types.ts";
 import { askLan } from "../board/lan-discovery.ts";
 import type { RemovedVoters } from "../voter/removed-voters.ts";
 import { dismissEarlierRelease } from "./dismiss-earlier-release.ts";

@@ -1,6 +1,6 @@
 /** A board of a recovered fleet takes the vote of the former voters that return while it reaches no voter of its own. */
-import type { Board } from "../../platform/board/board.ts";
-import { type DismissedVoter, dismissalPath } from "../../protocol/recovery-exchange.ts";
+import type { Board } from "#platform/board/board.ts";
+import { type DismissedVoter, dismissalPath } from "#protocol/recovery-exchange.ts";
 import { askVoter, identifyVoter } from "./reach-voter.ts";
 
 export interface KnownVoters {

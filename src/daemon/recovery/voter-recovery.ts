@@ -2,18 +2,18 @@
 import { createPrivateKey } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { TLSSocket } from "node:tls";
-import { ApiError } from "../../api/api-error.ts";
-import { clientIdentity } from "../../apiserver/authentication/authenticate.ts";
-import { toErrorStatus } from "../../apiserver/error-reply.ts";
-import type { HttpHandlers } from "../../apiserver/http/http-listener.ts";
-import { readBody } from "../../apiserver/http/read-body.ts";
-import { apiReply, sendReply } from "../../apiserver/http/send-reply.ts";
-import { readPeerCertificate } from "../../apiserver/joining/removed-boards.ts";
-import { followPrefix } from "../../apiserver/storage/follow-prefix.ts";
-import { withDiskRemedy } from "../../lib/disk-faults.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { nodesGroup, votersGroup } from "../../platform/pki/certificate-names.ts";
-import { identityOf } from "../../platform/pki/peer-identity.ts";
+import { ApiError } from "#api/api-error.ts";
+import { clientIdentity } from "#apiserver/authentication/authenticate.ts";
+import { toErrorStatus } from "#apiserver/error-reply.ts";
+import type { HttpHandlers } from "#apiserver/http/http-listener.ts";
+import { readBody } from "#apiserver/http/read-body.ts";
+import { apiReply, sendReply } from "#apiserver/http/send-reply.ts";
+import { readPeerCertificate } from "#apiserver/joining/removed-boards.ts";
+import { followPrefix } from "#apiserver/storage/follow-prefix.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import type { Board } from "#platform/board/board.ts";
+import { nodesGroup, votersGroup } from "#platform/pki/certificate-names.ts";
+import { identityOf } from "#platform/pki/peer-identity.ts";
 import {
   dismissalPath,
   dismissalSchema,
@@ -23,7 +23,7 @@ import {
   rivalPath,
   rivalSchema,
   voterLogPath,
-} from "../../protocol/recovery-exchange.ts";
+} from "#protocol/recovery-exchange.ts";
 import type { RemovedVoters } from "../voter/removed-voters.ts";
 import type { VoterState } from "../voter/voter-state.ts";
 import { checkRecovery, describeLog } from "./check-recovery.ts";

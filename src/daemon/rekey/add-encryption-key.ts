@@ -1,8 +1,8 @@
 /** Adds a rekey's key for Secrets to a voter's keyring. This file is imported late, because only voters need it. */
 import { createPrivateKey } from "node:crypto";
 import { compactDecrypt } from "jose";
-import { parseEncryptionKey } from "../../apiserver/encryption/keyring.ts";
-import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import { parseEncryptionKey } from "#apiserver/encryption/keyring.ts";
+import type { FleetDirectory } from "#platform/host/fleet-directory.ts";
 import { openKeyring } from "../voter/voter-keyring.ts";
 
 /** `sealedKey` is the key, encrypted with the voter's public key. */

@@ -3,9 +3,9 @@
  * its services start. So old connections never use a new key, and the change is repeated after a power cut.
  */
 import { z } from "zod";
-import { BoardCredentials } from "../../platform/board/board-credentials.ts";
-import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { latestRekey, successionSchema } from "../../protocol/rekey-exchange.ts";
+import { BoardCredentials } from "#platform/board/board-credentials.ts";
+import type { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { latestRekey, successionSchema } from "#protocol/rekey-exchange.ts";
 
 const boardRekeySchema = z.object({
   succession: successionSchema,

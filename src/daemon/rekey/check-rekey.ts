@@ -1,17 +1,17 @@
 /** Checks that every machine of the fleet can switch to new keys, before anything is changed. */
 import { X509Certificate } from "node:crypto";
-import { ApiError } from "../../api/api-error.ts";
-import { lacksFeature, programOf } from "../../api/declared-features.ts";
-import { isNodeReady, type Node, nodeResource } from "../../api/kinds/node.ts";
-import { nextKey } from "../../apiserver/encryption/primary-key.ts";
-import { boardRecordKey, parseBoardRecord, publicKeySha256 } from "../../apiserver/joining/board-record.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { isSignedBy } from "../../platform/pki/succession.ts";
-import type { RekeyCheck } from "../../protocol/rekey-exchange.ts";
-import type { Member } from "../../replication/ports.ts";
+import { ApiError } from "#api/api-error.ts";
+import { lacksFeature, programOf } from "#api/declared-features.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { nextKey } from "#apiserver/encryption/primary-key.ts";
+import { boardRecordKey, parseBoardRecord, publicKeySha256 } from "#apiserver/joining/board-record.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Board } from "#platform/board/board.ts";
+import { isSignedBy } from "#platform/pki/succession.ts";
+import type { RekeyCheck } from "#protocol/rekey-exchange.ts";
+import type { Member } from "#replication/ports.ts";
 import type { VoterState } from "../voter/voter-state.ts";
 import { fetchSuccession } from "./fetch-succession.ts";
 

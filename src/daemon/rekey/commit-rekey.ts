@@ -1,30 +1,30 @@
 /** Creates the fleet's new keys and stores them in one transaction. Each board then switches to them by itself. */
 import { X509Certificate } from "node:crypto";
 import { CompactEncrypt } from "jose";
-import { ApiError } from "../../api/api-error.ts";
-import { tokenSecretName } from "../../api/board-token.ts";
-import { secretResource } from "../../api/kinds/secret.ts";
-import { serviceRangeOf } from "../../api/services/service-range.ts";
-import { recordCertificate } from "../../apiserver/authentication/certificate-records.ts";
+import { ApiError } from "#api/api-error.ts";
+import { tokenSecretName } from "#api/board-token.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { serviceRangeOf } from "#api/services/service-range.ts";
+import { recordCertificate } from "#apiserver/authentication/certificate-records.ts";
 import {
   newServiceAccountKey,
   parseServiceAccountKey,
   serviceAccountKeyKey,
-} from "../../apiserver/authentication/service-account-key.ts";
-import { type EncryptionKey, newEncryptionKey } from "../../apiserver/encryption/keyring.ts";
-import { nextKey, primaryKey, primaryText } from "../../apiserver/encryption/primary-key.ts";
-import { encryptValue } from "../../apiserver/encryption/value-cipher.ts";
-import { tokenNamespace } from "../../apiserver/joining/check-token.ts";
-import { readLastVoterAddition } from "../../apiserver/joining/rekey-fence.ts";
-import { isLatestCa, readSuccession, successionKey } from "../../apiserver/joining/stored-succession.ts";
-import { objectKey } from "../../apiserver/storage/object-key.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
-import { createFleetAuthority, type FleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
-import { extendSuccession } from "../../platform/pki/succession.ts";
-import type { RekeyAnswer } from "../../protocol/rekey-exchange.ts";
-import { type Mutation, revision, type StoreKey, type StoreReader } from "../../store/types.ts";
+} from "#apiserver/authentication/service-account-key.ts";
+import { type EncryptionKey, newEncryptionKey } from "#apiserver/encryption/keyring.ts";
+import { nextKey, primaryKey, primaryText } from "#apiserver/encryption/primary-key.ts";
+import { encryptValue } from "#apiserver/encryption/value-cipher.ts";
+import { tokenNamespace } from "#apiserver/joining/check-token.ts";
+import { readLastVoterAddition } from "#apiserver/joining/rekey-fence.ts";
+import { isLatestCa, readSuccession, successionKey } from "#apiserver/joining/stored-succession.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import { epochMs } from "#lib/dates.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { certificateSha256 } from "#platform/pki/fingerprint.ts";
+import { createFleetAuthority, type FleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import { extendSuccession } from "#platform/pki/succession.ts";
+import type { RekeyAnswer } from "#protocol/rekey-exchange.ts";
+import { type Mutation, revision, type StoreKey, type StoreReader } from "#store/types.ts";
 import { fleetKeyKey, foundingKeyKey } from "../voter/fleet-key.ts";
 import { type CheckedFleet, checkRekey, concurrentRekeyError, type RekeyContext, rekeyError } from "./check-rekey.ts";
 

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { get } from "node:https";
 import { TLSSocket } from "node:tls";
-import { OperationalError } from "../../lib/errors.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
-import { TunnelAgent } from "../../platform/host/clients/voter-agent.ts";
-import { type Succession, successionPath, successionSchema } from "../../protocol/rekey-exchange.ts";
+import { OperationalError } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { TunnelAgent } from "#platform/host/clients/voter-agent.ts";
+import { type Succession, successionPath, successionSchema } from "#protocol/rekey-exchange.ts";
 
 const answerMsMax = 10_000;
 /** The size limit of the response, enough for a hundred rekeys. */

@@ -1,13 +1,13 @@
 /** Prepares a running board for the fleet's new CA, and asks it to restart its services. */
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { messageOf, OperationalError } from "../../lib/errors.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { listApiWays } from "../../platform/host/api-ways.ts";
-import { createCsrForKey, isCertificateOf } from "../../platform/pki/board-key.ts";
-import { verifiedRekey } from "../../platform/pki/succession.ts";
-import { renewAnswerSchema, renewPath } from "../../protocol/operations-exchange.ts";
-import type { Succession } from "../../protocol/rekey-exchange.ts";
+import { messageOf, OperationalError } from "#lib/errors.ts";
+import type { Board } from "#platform/board/board.ts";
+import { listApiWays } from "#platform/host/api-ways.ts";
+import { createCsrForKey, isCertificateOf } from "#platform/pki/board-key.ts";
+import { verifiedRekey } from "#platform/pki/succession.ts";
+import { renewAnswerSchema, renewPath } from "#protocol/operations-exchange.ts";
+import type { Succession } from "#protocol/rekey-exchange.ts";
 import { askVoters } from "../board/ask-voters.ts";
 import { savePendingRekey } from "./board-rekeys.ts";
 import { fetchSuccession, type SuccessionAnswer } from "./fetch-succession.ts";

@@ -3,19 +3,19 @@
  * fleet's first CA. A thief may have that CA's key, so pods reach the API only within the mesh.
  */
 import { createPublicKey, X509Certificate } from "node:crypto";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { serviceRangeOf } from "../../api/services/service-range.ts";
-import type { TlsByAddress } from "../../apiserver/http/http-listener.ts";
-import type { SharedInformers } from "../../client/shared-informers.ts";
-import type { ApiServersSource } from "../../controllers/kubernetes-service/reconcile.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { OperationalError } from "../../lib/errors.ts";
-import { includesAddress, parsePrefix } from "../../lib/ipv4.ts";
-import { gatewayOf } from "../../network/render/links.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
-import { authorityDays } from "../../platform/pki/validity.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { serviceRangeOf } from "#api/services/service-range.ts";
+import type { TlsByAddress } from "#apiserver/http/http-listener.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import type { ApiServersSource } from "#controllers/kubernetes-service/reconcile.ts";
+import { epochMs } from "#lib/dates.ts";
+import { OperationalError } from "#lib/errors.ts";
+import { includesAddress, parsePrefix } from "#lib/ipv4.ts";
+import { gatewayOf } from "#network/render/links.ts";
+import type { Board } from "#platform/board/board.ts";
+import { openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import { authorityDays } from "#platform/pki/validity.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
 import { foundingKeyKey } from "../voter/fleet-key.ts";
 
 /** The voters' addresses in the mesh, as endpoints of the `kubernetes` Service. Voter-only machines have none. */

@@ -1,4 +1,4 @@
-import type { Board } from "../../platform/board/board.ts";
+import type { Board } from "#platform/board/board.ts";
 
 /** Returns the handler for a voter with an unknown CA. This is how a board detects a rekey that it has missed. */
 export function createRekeyDetector(board: Board): (host: string) => void {

@@ -1,5 +1,5 @@
-import type { ApiPlugin } from "../../apiserver/api-plugin.ts";
-import { type RekeyCheck, rekeyCheckPath, rekeyPath } from "../../protocol/rekey-exchange.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { type RekeyCheck, rekeyCheckPath, rekeyPath } from "#protocol/rekey-exchange.ts";
 import type { RekeyContext } from "./check-rekey.ts";
 
 /** The requests of `bramble rekey`. Their code is loaded when they are first made. */

@@ -1,14 +1,14 @@
 /** Switches a voter to the rekeys in its replicated state, and passes them on to other boards. */
-import { ApiError } from "../../api/api-error.ts";
-import type { HttpHandlers, HttpListener } from "../../apiserver/http/http-listener.ts";
-import { apiReply, sendReply } from "../../apiserver/http/send-reply.ts";
-import { isLatestCa, readSuccession, successionKey } from "../../apiserver/joining/stored-succession.ts";
-import { followPrefix } from "../../apiserver/storage/follow-prefix.ts";
-import { delay } from "../../lib/clock.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { formerAuthorities, verifiedRekey } from "../../platform/pki/succession.ts";
-import { type Succession, successionPath } from "../../protocol/rekey-exchange.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { HttpHandlers, HttpListener } from "#apiserver/http/http-listener.ts";
+import { apiReply, sendReply } from "#apiserver/http/send-reply.ts";
+import { isLatestCa, readSuccession, successionKey } from "#apiserver/joining/stored-succession.ts";
+import { followPrefix } from "#apiserver/storage/follow-prefix.ts";
+import { delay } from "#lib/clock.ts";
+import type { Board } from "#platform/board/board.ts";
+import { formerAuthorities, verifiedRekey } from "#platform/pki/succession.ts";
+import { type Succession, successionPath } from "#protocol/rekey-exchange.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
 import { answerOnLan } from "../board/lan-discovery.ts";
 import { foundingTlsForPods } from "./pods-api.ts";
 

@@ -4,11 +4,11 @@
  */
 import { Agent, type RequestOptions } from "node:https";
 import type { Duplex } from "node:stream";
-import type { ExtensionRequest } from "../../apiserver/extensions/ports.ts";
-import { boardSocket } from "../../apiserver/streams/proxy/board-socket.ts";
-import { assert } from "../../lib/assert.ts";
-import { keptConnections } from "../../platform/host/clients/extension-transport.ts";
-import type { BoardStreams } from "../../protocol/board-stream.ts";
+import type { ExtensionRequest } from "#apiserver/extensions/ports.ts";
+import { boardSocket } from "#apiserver/streams/proxy/board-socket.ts";
+import { assert } from "#lib/assert.ts";
+import { keptConnections } from "#platform/host/clients/extension-transport.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 
 type Options = RequestOptions & Pick<ExtensionRequest, "pod">;
 

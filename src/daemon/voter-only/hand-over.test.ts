@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Member, VoterId } from "../../replication/ports.ts";
+import type { Member, VoterId } from "#replication/ports.ts";
 import { chooseSuccessor } from "./hand-over.ts";
 
 it("leadership goes to the voter with the longest log that answers, and never to a learner", () => {

@@ -2,12 +2,12 @@
  * A voter-only machine can win elections, because it may be the only voter with the newest entries. But only a board
  * has the programs for the leader's work, so the machine transfers leadership as soon as a board has caught up.
  */
-import { nodeResource } from "../../api/kinds/node.ts";
-import { objectKey } from "../../apiserver/storage/object-key.ts";
-import type { Environment } from "../../client/controller.ts";
-import { delay } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Member, MemberProgress, ReplicatedStore, VoterOperations } from "../../replication/ports.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import type { Environment } from "#client/controller.ts";
+import { delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Member, MemberProgress, ReplicatedStore, VoterOperations } from "#replication/ports.ts";
 
 const retryMs = 1_000;
 /** The leader's work starts on this machine only after this many failed transfers. */

@@ -1,11 +1,11 @@
 /** Maintains the fleet's record of a voter-only machine: its version, its features and its health table. */
-import { ownFeatures } from "../../api/declared-features.ts";
-import { configMapResource } from "../../api/kinds/config-map.ts";
-import { parseVoterOnlyRecord, voterOnlyRecord, voterOnlyRecordName } from "../../api/rules/voter-only.ts";
-import type { HealthTable } from "../../lib/parts/health-table.ts";
-import type { Part } from "../../lib/parts/part-loop.ts";
-import { sameJson } from "../../lib/same-json.ts";
-import { bramble } from "../../platform/host/release.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { parseVoterOnlyRecord, voterOnlyRecord, voterOnlyRecordName } from "#api/rules/voter-only.ts";
+import type { HealthTable } from "#lib/parts/health-table.ts";
+import type { Part } from "#lib/parts/part-loop.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { bramble } from "#platform/host/release.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 
 /** How often the record is checked, since a user may delete it. An unchanged record is not rewritten. */

@@ -1,13 +1,13 @@
 /** The process of a voter-only machine: a voter, and the few parts of a board that a voter needs. */
 
 import { once } from "node:events";
-import { UsageError } from "../../lib/errors.ts";
-import { HealthTable } from "../../lib/parts/health-table.ts";
-import { resetKeepingData } from "../../lib/reset-advice.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { combineParts, type RunningPart, startLoop } from "../../platform/board/board-part.ts";
-import type { BoardIdentity } from "../../platform/host/board-identity.ts";
-import { bramble } from "../../platform/host/release.ts";
+import { UsageError } from "#lib/errors.ts";
+import { HealthTable } from "#lib/parts/health-table.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
+import type { Board } from "#platform/board/board.ts";
+import { combineParts, type RunningPart, startLoop } from "#platform/board/board-part.ts";
+import type { BoardIdentity } from "#platform/host/board-identity.ts";
+import { bramble } from "#platform/host/release.ts";
 import { CertificateDoubts } from "../board/certificate-doubts.ts";
 import { certificatesPart } from "../board/parts/certificates.ts";
 import { startClock } from "../board/parts/clock.ts";

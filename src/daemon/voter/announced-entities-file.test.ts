@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { silentLogger } from "../../lib/logger.ts";
+import { silentLogger } from "#lib/logger.ts";
 import { openAnnouncedEntities } from "./announced-entities-file.ts";
 
 it("removes an entity that a voter has announced before its restart", async () => {

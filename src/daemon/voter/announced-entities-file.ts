@@ -2,11 +2,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { hasErrorCode, messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
-import { writeWhole } from "../../platform/host/write-durably.ts";
-import { AnnouncedEntities } from "../../telemetry/announced-entities.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { writeWhole } from "#platform/host/write-durably.ts";
+import { AnnouncedEntities } from "#telemetry/announced-entities.ts";
 
 const fileSchema = z.record(z.string(), z.array(z.string()));
 

@@ -1,17 +1,17 @@
 /** Requests a new voter id for a board, or checks that its old id is still valid. Both use the current certificate. */
 
-import type { Board } from "../../platform/board/board.ts";
-import { parseMembers } from "../../platform/host/board-identity.ts";
-import { createCsrForKey } from "../../platform/pki/board-key.ts";
-import { joinAnswerSchema } from "../../protocol/join-exchange.ts";
+import type { Board } from "#platform/board/board.ts";
+import { parseMembers } from "#platform/host/board-identity.ts";
+import { createCsrForKey } from "#platform/pki/board-key.ts";
+import { joinAnswerSchema } from "#protocol/join-exchange.ts";
 import {
   type RejoinRequest,
   rejoinPath,
   type Standing,
   standingPath,
   standingSchema,
-} from "../../protocol/operations-exchange.ts";
-import type { VoterId } from "../../replication/ports.ts";
+} from "#protocol/operations-exchange.ts";
+import type { VoterId } from "#replication/ports.ts";
 import { askVoters } from "../board/ask-voters.ts";
 import { newVoterId } from "../commands/new-board.ts";
 

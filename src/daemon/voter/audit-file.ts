@@ -1,8 +1,8 @@
 /** Opens a voter's audit log, if one is configured. */
-import { messageOf, UsageError } from "../../lib/errors.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { RotatingFile } from "../../platform/disk/rotating-file.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import type { Board } from "#platform/board/board.ts";
+import { RotatingFile } from "#platform/disk/rotating-file.ts";
 
 const mebibyte = 1024 * 1024;
 /** The audit log's size limits, so that it cannot fill the disk with the fleet's state. */

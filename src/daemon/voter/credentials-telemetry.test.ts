@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
-import { type ServiceAccount, serviceAccountResource } from "../../api/kinds/service-account.ts";
-import type { SendRequest } from "../../api/send-request.ts";
-import { seededRandom } from "../../lib/random.ts";
-import { createFleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
-import { createInvitation } from "../../protocol/access/sign-in-links.ts";
-import type { TroubleView } from "../../telemetry/attention/plan.ts";
-import { Findings } from "../../telemetry/attention/trouble.ts";
-import type { ExtensionContext } from "../../telemetry/extension.ts";
+import { type ServiceAccount, serviceAccountResource } from "#api/kinds/service-account.ts";
+import type { SendRequest } from "#api/send-request.ts";
+import { seededRandom } from "#lib/random.ts";
+import { createFleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import { createInvitation } from "#protocol/access/sign-in-links.ts";
+import type { TroubleView } from "#telemetry/attention/plan.ts";
+import { Findings } from "#telemetry/attention/trouble.ts";
+import type { ExtensionContext } from "#telemetry/extension.ts";
 import { credentialsTelemetry } from "./credentials-telemetry.ts";
 
 const dayMs = 86_400_000;

@@ -1,24 +1,19 @@
 /** Warns before the end of the fleet's CA, of people's certificates and tokens, and of remembered browsers. */
 import { X509Certificate } from "node:crypto";
-import { type Secret, secretResource } from "../../api/kinds/secret.ts";
-import { type ServiceAccount, serviceAccountResource } from "../../api/kinds/service-account.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { isAdministrator } from "../../apiserver/authentication/certificate-records.ts";
-import type { ClientCertificates } from "../../apiserver/authentication/client-certificates.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
-import { toOneLine } from "../../lib/one-line.ts";
-import { isSignedBy } from "../../platform/pki/succession.ts";
-import { accessGrants } from "../../protocol/access/account-grants.ts";
-import { certificateId } from "../../protocol/access/certificates.ts";
-import {
-  dashboardNamespace,
-  deviceSecretType,
-  expiresAnnotation,
-  parseSignIns,
-} from "../../protocol/dashboard-sign-in.ts";
-import { findExpiry } from "../../telemetry/attention/expiry.ts";
-import type { Findings } from "../../telemetry/attention/trouble.ts";
-import type { TelemetryExtension } from "../../telemetry/extension.ts";
+import { type Secret, secretResource } from "#api/kinds/secret.ts";
+import { type ServiceAccount, serviceAccountResource } from "#api/kinds/service-account.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { isAdministrator } from "#apiserver/authentication/certificate-records.ts";
+import type { ClientCertificates } from "#apiserver/authentication/client-certificates.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { isSignedBy } from "#platform/pki/succession.ts";
+import { accessGrants } from "#protocol/access/account-grants.ts";
+import { certificateId } from "#protocol/access/certificates.ts";
+import { dashboardNamespace, deviceSecretType, expiresAnnotation, parseSignIns } from "#protocol/dashboard-sign-in.ts";
+import { findExpiry } from "#telemetry/attention/expiry.ts";
+import type { Findings } from "#telemetry/attention/trouble.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 
 type Recorded = ReturnType<ClientCertificates["listRecords"]>[number];
 

@@ -1,16 +1,16 @@
 /** The CA's private key in the replicated store, where every voter can use it to certify boards. */
 import { X509Certificate } from "node:crypto";
-import { serviceRangeOf } from "../../api/services/service-range.ts";
-import { recordCertificate } from "../../apiserver/authentication/certificate-records.ts";
-import { boardRecordKey, recordOf } from "../../apiserver/joining/board-record.ts";
-import type { ClientSigner } from "../../controllers/certificate-signer/reconcile.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { OperationalError } from "../../lib/errors.ts";
-import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { type FleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
-import { revision } from "../../store/types.ts";
+import { serviceRangeOf } from "#api/services/service-range.ts";
+import { recordCertificate } from "#apiserver/authentication/certificate-records.ts";
+import { boardRecordKey, recordOf } from "#apiserver/joining/board-record.ts";
+import type { ClientSigner } from "#controllers/certificate-signer/reconcile.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { OperationalError } from "#lib/errors.ts";
+import type { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { type FleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
+import { revision } from "#store/types.ts";
 
 /** The store key of the CA's private key. It is outside `/registry/`, so no API request can read it. */
 export const fleetKeyKey = "/bramble/ca";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import type { Member, VoterId } from "../../replication/ports.ts";
-import { reportValidMs } from "../../telemetry/availability/plan.ts";
+import type { Member, VoterId } from "#replication/ports.ts";
+import { reportValidMs } from "#telemetry/availability/plan.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { trackVoterSilence } from "./heard-voters.ts";
 
 const member = (id: string): Member => ({ id: id as VoterId, node: id, address: `${id}:8883`, role: "voter" });

@@ -1,8 +1,8 @@
 /** Tracks whether other voters are alive, for voters that have no Node to show it. */
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import type { ReplicatedStore, VoterTransport } from "../../replication/ports.ts";
-import { reportValidMs } from "../../telemetry/availability/plan.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import type { ReplicatedStore, VoterTransport } from "#replication/ports.ts";
+import { reportValidMs } from "#telemetry/availability/plan.ts";
 
 /** The time of the voter's last message, in milliseconds since 1970, if that was too long ago; otherwise undefined. */
 export type SilentSince = (voterId: string) => number | undefined;

@@ -2,9 +2,9 @@
 
 import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { makeDirectories } from "../../agent/volumes/make-path.ts";
-import { ignoreMissing } from "../../lib/errors.ts";
-import { syncDirectory } from "../../platform/host/write-durably.ts";
+import { makeDirectories } from "#agent/volumes/make-path.ts";
+import { ignoreMissing } from "#lib/errors.ts";
+import { syncDirectory } from "#platform/host/write-durably.ts";
 
 const parts = ["state", "raft"] as const;
 

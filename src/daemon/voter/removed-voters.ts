@@ -3,12 +3,12 @@
  * it does not know yet, so only this record tells a removed voter from a new one.
  */
 import { z } from "zod";
-import { followPrefix } from "../../apiserver/storage/follow-prefix.ts";
-import { delay } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Board } from "../../platform/board/board.ts";
-import type { ReplicatedStore, VoterTransport } from "../../replication/ports.ts";
-import type { StoreKey, StoreReader } from "../../store/types.ts";
+import { followPrefix } from "#apiserver/storage/follow-prefix.ts";
+import { delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Board } from "#platform/board/board.ts";
+import type { ReplicatedStore, VoterTransport } from "#replication/ports.ts";
+import type { StoreKey, StoreReader } from "#store/types.ts";
 
 const removedVotersKey: StoreKey = "/bramble/removed-voters";
 const removedVotersMax = 256;

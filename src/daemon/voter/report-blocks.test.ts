@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { MetricRegistry } from "../../lib/metrics.ts";
-import { renderMetrics } from "../../lib/render-metrics.ts";
-import type { Block } from "../../platform/host/measurements/loop-watch.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
+import { renderMetrics } from "#lib/render-metrics.ts";
+import type { Block } from "#platform/host/measurements/loop-watch.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { registerBlockMetrics, reportBlocks } from "./report-blocks.ts";
 
 function startReports({ isIdle }: { isIdle: boolean }) {

@@ -1,14 +1,9 @@
 /** Reports the blocks of a voter's event loop: all in its metrics, and long ones in its log and as events of its Node. */
-import type { EventRecorder } from "../../client/event-recorder.ts";
-import type { Clock } from "../../lib/clock.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { MetricRegistry } from "../../lib/metrics.ts";
-import {
-  type Block,
-  type BlockCause,
-  blockCauses,
-  type LoopWatch,
-} from "../../platform/host/measurements/loop-watch.ts";
+import type { EventRecorder } from "#client/event-recorder.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { MetricRegistry } from "#lib/metrics.ts";
+import { type Block, type BlockCause, blockCauses, type LoopWatch } from "#platform/host/measurements/loop-watch.ts";
 
 export interface BlockReportOptions {
   readonly node: string;

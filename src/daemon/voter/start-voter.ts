@@ -1,18 +1,18 @@
 /** Starts the voter in a board's process: first its ports and links, then its state, API and background work. */
 
-import type { ApiServer } from "../../apiserver/api-server.ts";
-import { ClientCertificates } from "../../apiserver/authentication/client-certificates.ts";
-import { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import { EventRecorder } from "../../client/event-recorder.ts";
-import { delay } from "../../lib/clock.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import { MetricRegistry } from "../../lib/metrics.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { LoopWatch } from "../../platform/host/measurements/loop-watch.ts";
-import { registerProcessMetrics } from "../../platform/host/measurements/process-metrics.ts";
-import { findFirstAddress } from "../../replication/membership.ts";
-import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
+import type { ApiServer } from "#apiserver/api-server.ts";
+import { ClientCertificates } from "#apiserver/authentication/client-certificates.ts";
+import { RemovedBoards } from "#apiserver/joining/removed-boards.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { delay } from "#lib/clock.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
+import type { Board } from "#platform/board/board.ts";
+import { LoopWatch } from "#platform/host/measurements/loop-watch.ts";
+import { registerProcessMetrics } from "#platform/host/measurements/process-metrics.ts";
+import { findFirstAddress } from "#replication/membership.ts";
+import type { ReplicatedStore, VoterId } from "#replication/ports.ts";
 import { builtInKinds } from "../lists/kinds.ts";
 import type { StandDown } from "../recovery/rivalry.ts";
 import { VoterRecovery } from "../recovery/voter-recovery.ts";

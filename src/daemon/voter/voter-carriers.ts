@@ -1,8 +1,8 @@
 /** Carries streams, measurements and boards' notes between voters, outside Raft. Messages from non-members are ignored. */
-import type { VoterStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
-import type { VoterTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
-import type { VoterNoteCarrier } from "../../protocol/tunnel-notes.ts";
-import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";
+import type { VoterStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
+import type { VoterTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
+import type { VoterNoteCarrier } from "#protocol/tunnel-notes.ts";
+import type { ReplicatedStore, VoterId, VoterTransport } from "#replication/ports.ts";
 
 export function voterStreamCarrier(
   self: VoterId,

@@ -1,8 +1,8 @@
 /** Invites a board to become a voter, with an annotation of its Node, which reaches the board in its slice. */
 import { z } from "zod";
-import { nodeResource } from "../../api/kinds/node.ts";
-import type { ApiClient } from "../../client/api-client.ts";
-import type { SliceObject } from "../../protocol/board-link.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 
 /** On Nodes: invites the board to become a voter. */
 const annotation = "bramble.io/voter";

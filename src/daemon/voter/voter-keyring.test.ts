@@ -2,8 +2,8 @@ import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { keyringText, newEncryptionKey } from "../../apiserver/encryption/keyring.ts";
-import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import { keyringText, newEncryptionKey } from "#apiserver/encryption/keyring.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
 import { missingKeyError, openKeyring } from "./voter-keyring.ts";
 
 const key = newEncryptionKey();

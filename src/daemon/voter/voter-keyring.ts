@@ -1,7 +1,7 @@
 /** Reads the keys of the fleet's secrets from a voter's disk. */
-import { Keyring, parseKeyring } from "../../apiserver/encryption/keyring.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
-import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import { Keyring, parseKeyring } from "#apiserver/encryption/keyring.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import type { FleetDirectory } from "#platform/host/fleet-directory.ts";
 
 /** Returns an empty keyring if the file is missing. Throws `UsageError` if it is invalid. */
 export async function openKeyring(directory: FleetDirectory): Promise<Keyring> {

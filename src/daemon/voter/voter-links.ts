@@ -1,19 +1,19 @@
 /** Connects a voter with the other voters and with its boards, through its own broker or through a shared one. */
 
-import type { HttpListener } from "../../apiserver/http/http-listener.ts";
-import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { countRetransmissions } from "../../platform/host/network/resent-packets.ts";
-import { randomHex } from "../../platform/host/secure-random.ts";
-import { ControlBroker } from "../../platform/mqtt/control-broker.ts";
-import { MqttBoardLinks } from "../../platform/mqtt/mqtt-board-links.ts";
-import { MqttVoterTransport } from "../../platform/mqtt/mqtt-voter-transport.ts";
-import { SharedVoterLink } from "../../platform/mqtt/shared/shared-voter-link.ts";
-import { watchSilentBoards } from "../../platform/mqtt/watch-silent-boards.ts";
-import type { BoardLinks } from "../../protocol/board-link.ts";
-import type { BoardStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
-import type { BoardTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
-import type { VoterId, VoterTransport } from "../../replication/ports.ts";
+import type { HttpListener } from "#apiserver/http/http-listener.ts";
+import type { RemovedBoards } from "#apiserver/joining/removed-boards.ts";
+import type { Board } from "#platform/board/board.ts";
+import { countRetransmissions } from "#platform/host/network/resent-packets.ts";
+import { randomHex } from "#platform/host/secure-random.ts";
+import { ControlBroker } from "#platform/mqtt/control-broker.ts";
+import { MqttBoardLinks } from "#platform/mqtt/mqtt-board-links.ts";
+import { MqttVoterTransport } from "#platform/mqtt/mqtt-voter-transport.ts";
+import { SharedVoterLink } from "#platform/mqtt/shared/shared-voter-link.ts";
+import { watchSilentBoards } from "#platform/mqtt/watch-silent-boards.ts";
+import type { BoardLinks } from "#protocol/board-link.ts";
+import type { BoardStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
+import type { BoardTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
+import type { VoterId, VoterTransport } from "#replication/ports.ts";
 import { answerOnLan } from "../board/lan-discovery.ts";
 import { sharedBrokerOf } from "../board/shared-broker.ts";
 import { createRekeyDetector } from "../rekey/rekey-detector.ts";

@@ -4,18 +4,18 @@
  * and state, requests a new id from the other voters with its current certificate, and starts with an empty log as a
  * learner. The board's pods keep running.
  */
-import type { ApiClient } from "../../client/api-client.ts";
-import { backoffMs } from "../../lib/backoff.ts";
-import { delay } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
-import { messageOf, TerminalError, UsageError } from "../../lib/errors.ts";
-import type { Board } from "../../platform/board/board.ts";
-import type { BoardIdentity } from "../../platform/host/board-identity.ts";
-import { useQuickCompilers } from "../../platform/host/optimizing-compilers.ts";
-import { AbsentAddressError } from "../../platform/mqtt/broker-listener.ts";
-import type { FleetAuthority } from "../../platform/pki/fleet-authority.ts";
-import { DamagedVoterError, type Member, type VoterId } from "../../replication/ports.ts";
-import { DamagedStateError } from "../../store/layout.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import { delay } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf, TerminalError, UsageError } from "#lib/errors.ts";
+import type { Board } from "#platform/board/board.ts";
+import type { BoardIdentity } from "#platform/host/board-identity.ts";
+import { useQuickCompilers } from "#platform/host/optimizing-compilers.ts";
+import { AbsentAddressError } from "#platform/mqtt/broker-listener.ts";
+import type { FleetAuthority } from "#platform/pki/fleet-authority.ts";
+import { DamagedVoterError, type Member, type VoterId } from "#replication/ports.ts";
+import { DamagedStateError } from "#store/layout.ts";
 import { isFinalRefusal } from "../board/ask-voters.ts";
 import { askForMembership, fetchMembershipStatus } from "./ask-for-membership.ts";
 import { openStoredAuthority } from "./fleet-key.ts";

@@ -1,5 +1,5 @@
-import type { PresenceChannel } from "../../boards/presence/presence-reporter.ts";
-import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";
+import type { PresenceChannel } from "#boards/presence/presence-reporter.ts";
+import type { ReplicatedStore, VoterId, VoterTransport } from "#replication/ports.ts";
 import type { VoterLinks } from "./voter-links.ts";
 
 /** Sends presence messages to the leader, outside Raft. On the leader itself they are delivered directly. */

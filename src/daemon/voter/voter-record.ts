@@ -5,10 +5,10 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { jsonAs } from "../../lib/parse-json.ts";
-import { writeDurably } from "../../platform/host/write-durably.ts";
-import { lastIndex } from "../../raft/log.ts";
-import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
+import { lastIndex } from "#raft/log.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
 
 /** The file's name in the data directory. */
 export const voterRecordFile = "voter.json";

@@ -1,15 +1,15 @@
 /** A voter's replicated state: its log and its database on the disk, and the keys to the secrets in them. */
 import { join } from "node:path";
-import { EncryptedStore } from "../../apiserver/encryption/encrypted-store.ts";
-import type { Keyring } from "../../apiserver/encryption/keyring.ts";
-import type { MetricRegistry } from "../../lib/metrics.ts";
-import type { Board } from "../../platform/board/board.ts";
-import { FileDisk } from "../../platform/disk/file-disk.ts";
-import { secureRandom } from "../../platform/host/secure-random.ts";
-import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
-import { openReplicatedStore } from "../../replication/open-replicated-store.ts";
-import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";
-import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";
+import { EncryptedStore } from "#apiserver/encryption/encrypted-store.ts";
+import type { Keyring } from "#apiserver/encryption/keyring.ts";
+import type { MetricRegistry } from "#lib/metrics.ts";
+import type { Board } from "#platform/board/board.ts";
+import { FileDisk } from "#platform/disk/file-disk.ts";
+import { secureRandom } from "#platform/host/secure-random.ts";
+import { LevelStateBackend } from "#platform/level/level-state-backend.ts";
+import { openReplicatedStore } from "#replication/open-replicated-store.ts";
+import type { ReplicatedStore, VoterId, VoterTransport } from "#replication/ports.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
 import { maintainVoterRecord, readVoterRecord } from "./voter-record.ts";
 
 export interface VoterState {

@@ -1,18 +1,18 @@
 /** A voter's background work: serving its boards, publishing telemetry, following new keys, and leading when elected. */
 
-import { ApiError } from "../../api/api-error.ts";
-import type { ClientCertificates } from "../../apiserver/authentication/client-certificates.ts";
-import { followKeys } from "../../apiserver/encryption/follow-keys.ts";
-import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
-import type { OperationsOptions } from "../../apiserver/operations/operations.ts";
-import { FleetPresence } from "../../boards/presence/fleet-presence.ts";
-import { startBoards } from "../../boards/start-boards.ts";
-import type { Environment } from "../../client/controller.ts";
-import { SharedInformers } from "../../client/shared-informers.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { MetricRegistry } from "../../lib/metrics.ts";
-import type { Board } from "../../platform/board/board.ts";
-import type { TelemetryBroker } from "../../platform/mqtt/telemetry/telemetry-broker.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ClientCertificates } from "#apiserver/authentication/client-certificates.ts";
+import { followKeys } from "#apiserver/encryption/follow-keys.ts";
+import type { RemovedBoards } from "#apiserver/joining/removed-boards.ts";
+import type { OperationsOptions } from "#apiserver/operations/operations.ts";
+import { FleetPresence } from "#boards/presence/fleet-presence.ts";
+import { startBoards } from "#boards/start-boards.ts";
+import type { Environment } from "#client/controller.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { MetricRegistry } from "#lib/metrics.ts";
+import type { Board } from "#platform/board/board.ts";
+import type { TelemetryBroker } from "#platform/mqtt/telemetry/telemetry-broker.ts";
 import { type ChartsReader, openCharts } from "../lists/charts.ts";
 import { sliceExtensions } from "../lists/slices.ts";
 import type { VoterRecovery } from "../recovery/voter-recovery.ts";

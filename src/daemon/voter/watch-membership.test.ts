@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import type { Leadership, Member, VoterId } from "../../replication/ports.ts";
+import type { Leadership, Member, VoterId } from "#replication/ports.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { watchMembership } from "./watch-membership.ts";
 
 const b1: Member = { id: "b1.00000001" as VoterId, node: "b1", address: "10.99.0.1:8883", role: "voter" };

@@ -2,8 +2,8 @@
  * A voter without a leader asks the other voters whether it is still a member: it may have been removed while it was
  * offline.
  */
-import type { Clock } from "../../lib/clock.ts";
-import type { ReplicatedStore } from "../../replication/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
 
 /** The wait before the first request: longer than an election, so that a normal leader change causes none. */
 const leaderlessMs = 5_000;

@@ -1,12 +1,12 @@
 /** Applies one manifest, or previews its changes. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { applyManager, applyObject } from "../../api/requests/apply-object.ts";
-import { KindFinder } from "../../api/requests/kind-finder.ts";
-import { findObject } from "../../api/requests/plain-objects.ts";
-import { httpStatus, ignoreStatus, type SendRequest } from "../../api/send-request.ts";
-import { parseStatusCause } from "../../api/validation/cause.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { applyManager, applyObject } from "#api/requests/apply-object.ts";
+import { KindFinder } from "#api/requests/kind-finder.ts";
+import { findObject } from "#api/requests/plain-objects.ts";
+import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { parseStatusCause } from "#api/validation/cause.ts";
 import { type Change, changesBetween } from "../state/object-changes.ts";
 import type { KubeApi } from "./kube-api.ts";
 import { listOriginWarnings } from "./object-origin.ts";

@@ -1,6 +1,6 @@
 /** Previews or applies the editor's text: manifests, a project, or an edit of one of the two. */
-import { describeUnobeyedByHand } from "../../api/rules/manifests/foreign-instructions.ts";
-import { plainObjectSchema } from "../../api/rules/manifests/manifest-object.ts";
+import { describeUnobeyedByHand } from "#api/rules/manifests/foreign-instructions.ts";
+import { plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
 import type { Files, Project, ProjectFormat } from "../extension.tsx";
 import type { ObjectPlace } from "../routes.ts";
 import { Applier, type Fault, type Outcome } from "./apply-manifest.ts";

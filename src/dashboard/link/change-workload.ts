@@ -1,7 +1,7 @@
 /** What the forms for a workload's image and variables share: reading the workload, and telling when its pods get a change. */
 import { z } from "zod";
-import { apiPath, groupOf } from "../../api/api-path.ts";
-import { type PlainObject, plainObjectSchema } from "../../api/rules/manifests/manifest-object.ts";
+import { apiPath, groupOf } from "#api/api-path.ts";
+import { type PlainObject, plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
 import type { ObjectPlace } from "../routes.ts";
 import type { Action, KubeApi } from "./kube-api.ts";
 

@@ -1,13 +1,13 @@
 /** Shows an object as YAML without the fields that the fleet writes, and merges an edit of that text into the object. */
 
-import { apiPath } from "../../api/api-path.ts";
-import { changedByAnnotation, revisionKey } from "../../api/rules/deployment/names.ts";
-import { type PlainObject, plainObjectSchema } from "../../api/rules/manifests/manifest-object.ts";
-import { sourceAnnotation, templateAnnotation } from "../../api/rules/manifests/plan-prune.ts";
-import { buildMergePatch } from "../../api-machinery/patch/build-merge-patch.ts";
-import { applyMergePatch } from "../../api-machinery/patch/merge-patch.ts";
-import { isEditInConflict, toEditable } from "../../api-machinery/patch/object-edit.ts";
-import { yamlText } from "../../api-machinery/yaml/yaml-text.ts";
+import { apiPath } from "#api/api-path.ts";
+import { changedByAnnotation, revisionKey } from "#api/rules/deployment/names.ts";
+import { type PlainObject, plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import { sourceAnnotation, templateAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import { buildMergePatch } from "#api-machinery/patch/build-merge-patch.ts";
+import { applyMergePatch } from "#api-machinery/patch/merge-patch.ts";
+import { isEditInConflict, toEditable } from "#api-machinery/patch/object-edit.ts";
+import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
 import type { ObjectPlace } from "../routes.ts";
 import { changesBetween } from "../state/object-changes.ts";
 import { removeDefaults } from "../state/remove-defaults.ts";

@@ -1,6 +1,6 @@
 /** Connects a program in a container to a terminal, with Kubernetes' exec protocol over a WebSocket. */
 import { z } from "zod";
-import { apiPath } from "../../api/api-path.ts";
+import { apiPath } from "#api/api-path.ts";
 import type { KubeApi } from "./kube-api.ts";
 
 export interface ExecTarget {

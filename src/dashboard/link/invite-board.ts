@@ -1,9 +1,9 @@
 /** Creates a join token for a new node, like `bramble token create`. */
 
-import { apiPath } from "../../api/api-path.ts";
-import { tokenNamespace, tokenSecret } from "../../api/board-token.ts";
-import { formatJoinToken, newTokenCredential } from "../../lib/join-token.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
+import { apiPath } from "#api/api-path.ts";
+import { tokenNamespace, tokenSecret } from "#api/board-token.ts";
+import { formatJoinToken, newTokenCredential } from "#lib/join-token.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import type { KubeApi } from "./kube-api.ts";
 import { secureRandom } from "./secure-random.ts";
 

@@ -1,11 +1,11 @@
 /** The Kubernetes API, with the signed-in user's token. Errors have the server's message. */
 import { z } from "zod";
-import { ApiError } from "../../api/api-error.ts";
-import { apiPath } from "../../api/api-path.ts";
-import type { ApiRequest } from "../../api/exchange.ts";
-import { buildManualJob } from "../../api/rules/cron-job/manual-job.ts";
-import type { SendRequest } from "../../api/send-request.ts";
-import { ownNamespacesAnnotation } from "../../protocol/access/own-namespaces.ts";
+import { ApiError } from "#api/api-error.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { buildManualJob } from "#api/rules/cron-job/manual-job.ts";
+import type { SendRequest } from "#api/send-request.ts";
+import { ownNamespacesAnnotation } from "#protocol/access/own-namespaces.ts";
 import type { ObjectPlace } from "../routes.ts";
 
 export interface KubeRequest extends ApiRequest {

@@ -1,8 +1,8 @@
 /** Lists the kinds that have no MQTT topics, through the API. Each function throws `ApiError`. */
 import { z } from "zod";
-import { apiPath } from "../../api/api-path.ts";
-import { allPortsAnnotation } from "../../api/services/all-ports.ts";
-import { ingressUrls, serviceUrls } from "../../api/services/outside-urls.ts";
+import { apiPath } from "#api/api-path.ts";
+import { allPortsAnnotation } from "#api/services/all-ports.ts";
+import { ingressUrls, serviceUrls } from "#api/services/outside-urls.ts";
 import type { ConfigKind } from "../routes.ts";
 import type { KubeApi } from "./kube-api.ts";
 

@@ -1,6 +1,6 @@
 /** Lists the applications with their pod templates, of which the public topics have only the images. */
 import { z } from "zod";
-import type { PodSpec } from "../../api/kinds/pod-spec.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
 import type { ObjectPlace } from "../routes.ts";
 import type { KubeApi } from "./kube-api.ts";
 import { listAll } from "./list-objects.ts";

@@ -1,6 +1,6 @@
 /** Keeps the page up to date: connects, reconnects with growing delays, and passes on messages in batches. */
-import { backoffMs } from "../../lib/backoff.ts";
-import type { Random } from "../../lib/random.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import type { Random } from "#lib/random.ts";
 import type { RawMessage } from "../state/read-message.ts";
 import { MqttSession, type SessionEnd } from "./mqtt-session.ts";
 import {

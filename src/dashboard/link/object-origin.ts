@@ -1,11 +1,11 @@
 /** Warns before a change that a ManifestSource or Helm would take back. */
 
-import { apiPath } from "../../api/api-path.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { findOrigin } from "../../api/requests/find-origin.ts";
-import { readObject } from "../../api/requests/plain-objects.ts";
-import type { PlainObject } from "../../api/rules/manifests/manifest-object.ts";
-import { sourceManager } from "../../api/rules/manifests/plan-prune.ts";
+import { apiPath } from "#api/api-path.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { findOrigin } from "#api/requests/find-origin.ts";
+import { readObject } from "#api/requests/plain-objects.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { sourceManager } from "#api/rules/manifests/plan-prune.ts";
 import type { Action, KubeApi } from "./kube-api.ts";
 
 /** Returns a list with the warning for a change of this object, or an empty list. */

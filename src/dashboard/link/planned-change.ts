@@ -1,13 +1,13 @@
 /** The changes that a form asks for: their preview by a dry run, and the requests that make exactly those changes. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { KindFinder } from "../../api/requests/kind-finder.ts";
-import type { ObjectChange } from "../../api/requests/object-change.ts";
-import { findObject } from "../../api/requests/plain-objects.ts";
-import { type PlainObject, plainObjectSchema } from "../../api/rules/manifests/manifest-object.ts";
-import { hasStatus, httpStatus, ignoreStatus } from "../../api/send-request.ts";
-import { buildMergePatch } from "../../api-machinery/patch/build-merge-patch.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import { KindFinder } from "#api/requests/kind-finder.ts";
+import type { ObjectChange } from "#api/requests/object-change.ts";
+import { findObject } from "#api/requests/plain-objects.ts";
+import { type PlainObject, plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import { hasStatus, httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { buildMergePatch } from "#api-machinery/patch/build-merge-patch.ts";
+import { UsageError } from "#lib/errors.ts";
 import { changesBetween } from "../state/object-changes.ts";
 import {
   errorToLineFaults,

@@ -1,7 +1,7 @@
 /** The CPU and memory usage of pods. Nodes measure it on request, so it is read rarely. */
 import { z } from "zod";
-import { quantityMilliValue, quantityValue } from "../../api/meta/quantity.ts";
-import { collectionPath } from "../../api/resource-path.ts";
+import { quantityMilliValue, quantityValue } from "#api/meta/quantity.ts";
+import { collectionPath } from "#api/resource-path.ts";
 import type { KubeApi } from "./kube-api.ts";
 
 export interface PodUsage {

@@ -1,11 +1,11 @@
 /** Reads who has access: the credentials of `bramble access list`, and the other subjects of role bindings. */
-import { httpStatus, ignoreStatus } from "../../api/send-request.ts";
-import { accessGrants, telemetryGrants } from "../../protocol/access/account-grants.ts";
-import { findRoles, removeSubject, type Subject } from "../../protocol/access/bindings.ts";
-import { fetchCertificates } from "../../protocol/access/certificates.ts";
-import type { Credential } from "../../protocol/access/credential.ts";
-import { listCredentials, readAccessState, type Survey } from "../../protocol/access/list-credentials.ts";
-import { dashboardAccount, deviceSecretPrefix } from "../../protocol/dashboard-sign-in.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { accessGrants, telemetryGrants } from "#protocol/access/account-grants.ts";
+import { findRoles, removeSubject, type Subject } from "#protocol/access/bindings.ts";
+import { fetchCertificates } from "#protocol/access/certificates.ts";
+import type { Credential } from "#protocol/access/credential.ts";
+import { listCredentials, readAccessState, type Survey } from "#protocol/access/list-credentials.ts";
+import { dashboardAccount, deviceSecretPrefix } from "#protocol/dashboard-sign-in.ts";
 import { readSavedDevice } from "./kept-token.ts";
 import type { KubeApi } from "./kube-api.ts";
 

@@ -1,14 +1,14 @@
 /** A container's log, line by line as it is written. */
 
-import { ApiError } from "../../api/api-error.ts";
-import { apiPath } from "../../api/api-path.ts";
-import { splitLines } from "../../lib/line-splitter.ts";
-import { type LogRun, type LogRuns, logRunsPath, logRunsSchema } from "../../protocol/log-runs.ts";
+import { ApiError } from "#api/api-error.ts";
+import { apiPath } from "#api/api-path.ts";
+import { splitLines } from "#lib/line-splitter.ts";
+import { type LogRun, type LogRuns, logRunsPath, logRunsSchema } from "#protocol/log-runs.ts";
 import {
   type MergedLogMessage,
   type MergedLogQuery,
   mergedLogMessageSchema,
-} from "../../protocol/merged-logs/merged-log-messages.ts";
+} from "#protocol/merged-logs/merged-log-messages.ts";
 import type { KubeApi } from "./kube-api.ts";
 import { pause } from "./pause.ts";
 

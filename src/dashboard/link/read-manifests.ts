@@ -1,10 +1,10 @@
 /** Parses the objects of a pasted text with the API's own YAML parser. */
 import { isMap, isScalar, isSeq, type Node } from "yaml";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { refuseUnquotedValues } from "../../api-machinery/yaml/unquoted-values.ts";
-import { parseYaml, type YamlDocument } from "../../api-machinery/yaml/yaml-document.ts";
-import { yamlValue } from "../../api-machinery/yaml/yaml-value.ts";
-import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { refuseUnquotedValues } from "#api-machinery/yaml/unquoted-values.ts";
+import { parseYaml, type YamlDocument } from "#api-machinery/yaml/yaml-document.ts";
+import { yamlValue } from "#api-machinery/yaml/yaml-value.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 
 export interface Manifest {
   readonly apiVersion: string;

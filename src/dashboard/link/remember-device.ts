@@ -1,14 +1,14 @@
 /** Gives this browser a token of its own through the API, so only if the user's roles allow it. */
 import { z } from "zod";
-import { apiPath } from "../../api/api-path.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
+import { apiPath } from "#api/api-path.ts";
+import { UsageError } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import {
   deviceNameAnnotation,
   deviceSecretPrefix,
   deviceSecretType,
   expiresAnnotation,
-} from "../../protocol/dashboard-sign-in.ts";
+} from "#protocol/dashboard-sign-in.ts";
 import { readSavedDevice, saveDevice } from "./kept-token.ts";
 import { KubeApi } from "./kube-api.ts";
 import { revokeDevice } from "./remembered-browsers.ts";

@@ -1,12 +1,12 @@
 /** Sign-in links, and the tokens of remembered devices. */
-import { apiPath } from "../../api/api-path.ts";
+import { apiPath } from "#api/api-path.ts";
 import {
   deviceSecretType,
   parseSignIns,
   redeemAnswerSchema,
   redeemPath,
   type SignInRecord,
-} from "../../protocol/dashboard-sign-in.ts";
+} from "#protocol/dashboard-sign-in.ts";
 import { readSavedDevice } from "./kept-token.ts";
 import { KubeApi } from "./kube-api.ts";
 

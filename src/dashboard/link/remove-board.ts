@@ -7,9 +7,9 @@ import {
   removeVoterPath,
   transferPath,
   votersPath,
-} from "../../protocol/operations-exchange.ts";
-import { type Loss, listLosses } from "../../protocol/telemetry/data-losses.ts";
-import { overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
+} from "#protocol/operations-exchange.ts";
+import { type Loss, listLosses } from "#protocol/telemetry/data-losses.ts";
+import { overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import type { KubeApi } from "./kube-api.ts";
 
 export interface RemovalFacts {

@@ -1,5 +1,5 @@
 /** Lets the page run the steps that it shares with the command line. */
-import type { RequestSession } from "../../api/typed-requests.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
 import type { KubeApi } from "./kube-api.ts";
 import { secureRandom } from "./secure-random.ts";
 

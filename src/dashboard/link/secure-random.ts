@@ -1,4 +1,4 @@
-import type { Random } from "../../lib/random.ts";
+import type { Random } from "#lib/random.ts";
 
 const wholes = 2 ** 32;
 

@@ -1,5 +1,5 @@
 /** The topics to subscribe to: everything, or the parts that the user may see. Pure. */
-import { telemetryRoot } from "../../protocol/telemetry/topics.ts";
+import { telemetryRoot } from "#protocol/telemetry/topics.ts";
 
 /** The topic filters that the broker has granted and refused to this user. */
 export interface Scope {

@@ -2,8 +2,8 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { ApiError } from "../../api/api-error.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { Action, KubeApi } from "../link/kube-api.ts";
 import { startSentence } from "../state/format-values.ts";
 import { session } from "../store.ts";

@@ -1,5 +1,5 @@
 import { computed } from "@preact/signals";
-import { createSiblingTest, nameWorkload } from "../../api/rules/applications/application-name.ts";
+import { createSiblingTest, nameWorkload } from "#api/rules/applications/application-name.ts";
 import { hrefOf, type ObjectPlace } from "../routes.ts";
 import { omitDefaultNamespace } from "../state/omit-default-namespace.ts";
 import { workloads } from "../store.ts";

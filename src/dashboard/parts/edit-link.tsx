@@ -1,4 +1,4 @@
-import { groupOf } from "../../api/api-path.ts";
+import { groupOf } from "#api/api-path.ts";
 import { hrefOf, type ObjectPlace } from "../routes.ts";
 import { useIsAllowed } from "./actions.tsx";
 

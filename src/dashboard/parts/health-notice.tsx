@@ -1,5 +1,5 @@
 /** One fault of a board, with its remedy. */
-import type { HealthRow } from "../../lib/parts/fault.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
 
 export function HealthNotice({ row }: { readonly row: HealthRow }) {
   const { part, message, remedy, condition, isCritical } = row;

@@ -1,7 +1,7 @@
 /** Edit and Delete, for any object that a page lists. */
-import { apiPath, groupOf } from "../../api/api-path.ts";
-import { deleteObject, readObject } from "../../api/requests/plain-objects.ts";
-import { recreateObject } from "../../api/requests/recreate-object.ts";
+import { apiPath, groupOf } from "#api/api-path.ts";
+import { deleteObject, readObject } from "#api/requests/plain-objects.ts";
+import { recreateObject } from "#api/requests/recreate-object.ts";
 import type { KubeApi } from "../link/kube-api.ts";
 import type { ObjectPlace } from "../routes.ts";
 import { ActionButton, type Task } from "./actions.tsx";

@@ -1,7 +1,7 @@
 /** Shows that an object comes from Helm, or from git with its file and commit. Renders nothing for other objects. */
 
-import { apiPath } from "../../api/api-path.ts";
-import { findOrigin, type Origin } from "../../api/requests/find-origin.ts";
+import { apiPath } from "#api/api-path.ts";
+import { findOrigin, type Origin } from "#api/requests/find-origin.ts";
 import type { KubeApi } from "../link/kube-api.ts";
 import { hrefOf, type ObjectPlace } from "../routes.ts";
 import { useAnswer } from "./use-answer.tsx";

@@ -1,5 +1,5 @@
 /** Says which versions the boards run, unless all run the one that is asked for. */
-import { describeVersions, isUniform } from "../../protocol/telemetry/describe-versions.ts";
+import { describeVersions, isUniform } from "#protocol/telemetry/describe-versions.ts";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { now } from "../store.ts";
 

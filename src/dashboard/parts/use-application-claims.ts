@@ -1,11 +1,11 @@
 /** Finds the claims that an application uses. */
 
 import { z } from "zod";
-import { apiPath } from "../../api/api-path.ts";
-import { listObjects } from "../../api/requests/plain-objects.ts";
-import { composeProjectLabel } from "../../api/rules/applications/application-ref.ts";
-import { namePerBoardClaim, readPerBoardVolumes } from "../../api/rules/volumes/per-board-claims.ts";
-import { httpStatus, ignoreStatus } from "../../api/send-request.ts";
+import { apiPath } from "#api/api-path.ts";
+import { listObjects } from "#api/requests/plain-objects.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { namePerBoardClaim, readPerBoardVolumes } from "#api/rules/volumes/per-board-claims.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import type { KubeApi } from "../link/kube-api.ts";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { ownedPods } from "../state/workload-progress.ts";

@@ -1,7 +1,7 @@
 /** The CPU and memory usage of pods, refreshed while a table shows it. */
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { doublingMs } from "../../lib/backoff.ts";
+import { doublingMs } from "#lib/backoff.ts";
 import { type PodUsage, readPodUsage } from "../link/pod-usage.ts";
 import { seenNamespaces, session } from "../store.ts";
 

@@ -1,5 +1,5 @@
 /** Shows an application's overall status (its verdict) and its addresses. */
-import { formatVerdictState, type Verdict } from "../../protocol/telemetry/verdict.ts";
+import { formatVerdictState, type Verdict } from "#protocol/telemetry/verdict.ts";
 import { verdictTone } from "../state/workload-progress.ts";
 import { connection } from "../store.ts";
 import { Badge } from "./figures.tsx";

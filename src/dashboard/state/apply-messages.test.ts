@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
+import { type NodeTopicName, type TelemetryTopic, telemetryTopic } from "#protocol/telemetry/topics.ts";
 import {
   sampleMetrics,
   samplePod,
   sampleStatus,
   sampleSummary,
   sampleWorkload,
-} from "../../../test/support/dashboard/sample-messages.ts";
-import { type NodeTopicName, type TelemetryTopic, telemetryTopic } from "../../protocol/telemetry/topics.ts";
+} from "#test/support/dashboard/sample-messages.ts";
 import { applyMessages } from "./apply-messages.ts";
 import { emptyFleet } from "./fleet-state.ts";
 import { keepRetained } from "./keep-retained.ts";

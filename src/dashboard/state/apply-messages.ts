@@ -3,7 +3,7 @@
  * them.
  */
 
-import type { TelemetryTopic } from "../../protocol/telemetry/topics.ts";
+import type { TelemetryTopic } from "#protocol/telemetry/topics.ts";
 import { type BoardState, type FleetState, type NewsState, newsMax } from "./fleet-state.ts";
 import { prependEarlierSamples, withSample } from "./metric-history.ts";
 import { omitDefaultNamespace } from "./omit-default-namespace.ts";

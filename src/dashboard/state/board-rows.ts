@@ -1,6 +1,6 @@
 /** The rows of the tables of boards, and their filters. Pure. */
-import { type BoardMark, findSeenMs, type ListedBoard, listMarks } from "../../protocol/telemetry/board-list.ts";
-import { type BoardVersion, createReleaseCheck } from "../../protocol/telemetry/board-versions.ts";
+import { type BoardMark, findSeenMs, type ListedBoard, listMarks } from "#protocol/telemetry/board-list.ts";
+import { type BoardVersion, createReleaseCheck } from "#protocol/telemetry/board-versions.ts";
 import { type BoardStatus, boardStatusOf, hasCurrentData, lastMessageAtMs, type Moment } from "./board-status.ts";
 import type { BoardState } from "./fleet-state.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { sampleMetrics, sampleStatus } from "../../../test/support/dashboard/sample-messages.ts";
+import { sampleMetrics, sampleStatus } from "#test/support/dashboard/sample-messages.ts";
 import { boardStatusOf, hasCurrentData, lastMessageAtMs, type Moment } from "./board-status.ts";
 import type { BoardState } from "./fleet-state.ts";
 

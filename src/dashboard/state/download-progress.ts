@@ -1,6 +1,6 @@
 /** Shows a pod's image download as a progress bar with text. */
-import { byteText } from "../../lib/byte-text.ts";
-import type { PodTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import { byteText } from "#lib/byte-text.ts";
+import type { PodTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import type { Progress } from "./workload-progress.ts";
 
 type Download = NonNullable<PodTelemetry["download"]>;

@@ -1,8 +1,8 @@
 /** The state of the fleet, computed from messages only, with the times of their arrival. Never changed in place. */
-import type { FleetSummary } from "../../protocol/telemetry/fleet-summary.ts";
-import type { Attention, EventNews } from "../../protocol/telemetry/news.ts";
-import type { Availability, NodeMesh, NodeMetrics, NodeStatus } from "../../protocol/telemetry/node-telemetry.ts";
-import type { ClaimTelemetry, PodTelemetry, WorkloadTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { FleetSummary } from "#protocol/telemetry/fleet-summary.ts";
+import type { Attention, EventNews } from "#protocol/telemetry/news.ts";
+import type { Availability, NodeMesh, NodeMetrics, NodeStatus } from "#protocol/telemetry/node-telemetry.ts";
+import type { ClaimTelemetry, PodTelemetry, WorkloadTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import type { MetricSample } from "./metric-history.ts";
 
 /** A measurement with its time in milliseconds: by the browser's clock, or by the node's for retained messages. */

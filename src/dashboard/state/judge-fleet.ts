@@ -1,5 +1,5 @@
 /** Says in a few words whether all is well. It never says so on missing, hidden or old data. Pure. */
-import type { Verdict } from "../../protocol/telemetry/verdict.ts";
+import type { Verdict } from "#protocol/telemetry/verdict.ts";
 import type { BoardStatus } from "./board-status.ts";
 import type { AttentionState } from "./fleet-state.ts";
 import { formatCount } from "./format-values.ts";

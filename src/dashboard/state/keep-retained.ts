@@ -1,5 +1,5 @@
 /** After an interruption, removes objects without a retained message: they were deleted meanwhile. */
-import { parseTelemetryTopic } from "../../protocol/telemetry/topics.ts";
+import { parseTelemetryTopic } from "#protocol/telemetry/topics.ts";
 import type { FleetState } from "./fleet-state.ts";
 
 /** Keeps only the objects of `topics`: the topics on which a message has arrived since connecting. */

@@ -1,8 +1,8 @@
 /** Turns the rows of the form for a board's labels into changes. Pure. */
-import { isSystemLabel } from "../../api/board-labels.ts";
-import type { Labels } from "../../api/selectors/label-selector.ts";
-import { labelKey, labelValue } from "../../api/validation/names.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { isSystemLabel } from "#api/board-labels.ts";
+import type { Labels } from "#api/selectors/label-selector.ts";
+import { labelKey, labelValue } from "#api/validation/names.ts";
+import { UsageError } from "#lib/errors.ts";
 
 export interface LabelRow {
   readonly key: string;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { samplePod, sampleWorkload } from "../../../test/support/dashboard/sample-messages.ts";
+import { samplePod, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import type { PodState, WorkloadState } from "./fleet-state.ts";
 import { listLogChoices } from "./log-choices.ts";
 

@@ -1,5 +1,5 @@
 /** A board's latest measurements, for the small chart of its CPU in the list of boards. */
-import type { NodeHistory, NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
+import type { NodeHistory, NodeMetrics } from "#protocol/telemetry/node-telemetry.ts";
 
 export interface MetricSample {
   /** The time of arrival, in milliseconds of the browser's clock. */

@@ -1,4 +1,4 @@
-import { isOfVersion, nameImages } from "../../protocol/telemetry/describe-versions.ts";
+import { isOfVersion, nameImages } from "#protocol/telemetry/describe-versions.ts";
 import type { PodState, WorkloadState } from "./fleet-state.ts";
 
 /** Names a pod's version as its workload does. A pod that has not started is named by its images. */

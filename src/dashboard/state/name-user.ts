@@ -1,4 +1,4 @@
-import { dashboardAccount } from "../../protocol/dashboard-sign-in.ts";
+import { dashboardAccount } from "#protocol/dashboard-sign-in.ts";
 
 /** Names a user as people know them: `ann` for `system:serviceaccount:bramble-access:ann`. */
 export function nameUser(user: string): string {

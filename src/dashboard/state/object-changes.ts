@@ -1,6 +1,6 @@
 /** The differences between two versions of an object, field by field. */
-import { isPlainObject } from "../../api/meta/schema.ts";
-import { changedByAnnotation } from "../../api/rules/deployment/names.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { changedByAnnotation } from "#api/rules/deployment/names.ts";
 
 export interface Change {
   /** The field's path, such as `spec.template.spec.containers[0].image`. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { samplePod } from "../../../test/support/dashboard/sample-messages.ts";
+import { samplePod } from "#test/support/dashboard/sample-messages.ts";
 import type { PodState } from "./fleet-state.ts";
 import { describeLink } from "./mesh-link.ts";
 import { hasPodProblem, podTone } from "./pod-health.ts";

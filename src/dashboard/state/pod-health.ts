@@ -1,5 +1,5 @@
 /** Judges the status of pods. */
-import { isFailureStatus } from "../../protocol/telemetry/failure-status.ts";
+import { isFailureStatus } from "#protocol/telemetry/failure-status.ts";
 import type { PodState } from "./fleet-state.ts";
 import type { Tone } from "./tone.ts";
 

@@ -1,22 +1,22 @@
 /** Parses an MQTT message with the schema of its topic. */
 
 import type { z } from "zod";
-import { parseJsonOrUndefined } from "../../lib/parse-json.ts";
-import { fleetSummarySchema } from "../../protocol/telemetry/fleet-summary.ts";
-import { attentionSchema, eventNewsSchema } from "../../protocol/telemetry/news.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
+import { fleetSummarySchema } from "#protocol/telemetry/fleet-summary.ts";
+import { attentionSchema, eventNewsSchema } from "#protocol/telemetry/news.ts";
 import {
   availabilitySchema,
   nodeHistorySchema,
   nodeMeshSchema,
   nodeMetricsSchema,
   nodeStatusSchema,
-} from "../../protocol/telemetry/node-telemetry.ts";
-import { type NodeTopicName, parseTelemetryTopic } from "../../protocol/telemetry/topics.ts";
+} from "#protocol/telemetry/node-telemetry.ts";
+import { type NodeTopicName, parseTelemetryTopic } from "#protocol/telemetry/topics.ts";
 import {
   claimTelemetrySchema,
   podTelemetrySchema,
   workloadTelemetrySchema,
-} from "../../protocol/telemetry/workload-telemetry.ts";
+} from "#protocol/telemetry/workload-telemetry.ts";
 import type { TelemetryMessage } from "./telemetry-message.ts";
 
 /** A message as received from the broker. */

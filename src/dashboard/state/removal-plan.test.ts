@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { FleetVoters } from "../../protocol/operations-exchange.ts";
+import type { FleetVoters } from "#protocol/operations-exchange.ts";
 import { planRemovalStep } from "./removal-plan.ts";
 
 /** The first voter leads. */

@@ -1,6 +1,6 @@
 /** Decides whether the dashboard can remove a board. The voters check the removal again. */
-import type { FleetVoters } from "../../protocol/operations-exchange.ts";
-import { chooseSuccessor, explainEvenVoterCount, whyNotRemovable } from "../../protocol/voter-removal.ts";
+import type { FleetVoters } from "#protocol/operations-exchange.ts";
+import { chooseSuccessor, explainEvenVoterCount, whyNotRemovable } from "#protocol/voter-removal.ts";
 
 export type RemovalStep =
   /** `voterWarning` is set if the number of voters becomes even. */

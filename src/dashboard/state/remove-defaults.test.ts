@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../../api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../api/kinds/apps/stateful-set.ts";
-import { cronJobResource } from "../../api/kinds/batch/cron-job.ts";
-import { jobResource } from "../../api/kinds/batch/job.ts";
-import { secretResource } from "../../api/kinds/secret.ts";
-import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
-import { plainObjectSchema } from "../../api/rules/manifests/manifest-object.ts";
-import { toEditable } from "../../api-machinery/patch/object-edit.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { type AnyResource, apiVersionOfResource } from "#api/resource.ts";
+import { plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import { toEditable } from "#api-machinery/patch/object-edit.ts";
 import { removeDefaults } from "./remove-defaults.ts";
 
 const selector = { matchLabels: { app: "web" } };

@@ -1,8 +1,8 @@
 /** Removes the fields of an object that the API server fills in again with the same values. Pure. */
-import { defaultPullPolicy } from "../../api/kinds/default-pull-policy.ts";
-import { isPlainObject } from "../../api/meta/schema.ts";
-import type { PlainObject } from "../../api/rules/manifests/manifest-object.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { defaultPullPolicy } from "#api/kinds/default-pull-policy.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,5 +1,5 @@
 /** Puts roles into plain words. Pure. */
-import type { HeldRole } from "../../protocol/access/bindings.ts";
+import type { HeldRole } from "#protocol/access/bindings.ts";
 
 const wordsByRole = new Map([
   ["view", "look"],

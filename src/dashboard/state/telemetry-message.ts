@@ -1,15 +1,15 @@
 /** All parsed telemetry messages, as one union. */
-import type { FleetSummary } from "../../protocol/telemetry/fleet-summary.ts";
-import type { Attention, EventNews } from "../../protocol/telemetry/news.ts";
+import type { FleetSummary } from "#protocol/telemetry/fleet-summary.ts";
+import type { Attention, EventNews } from "#protocol/telemetry/news.ts";
 import type {
   Availability,
   NodeHistory,
   NodeMesh,
   NodeMetrics,
   NodeStatus,
-} from "../../protocol/telemetry/node-telemetry.ts";
-import type { TelemetryTopic } from "../../protocol/telemetry/topics.ts";
-import type { ClaimTelemetry, PodTelemetry, WorkloadTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+} from "#protocol/telemetry/node-telemetry.ts";
+import type { TelemetryTopic } from "#protocol/telemetry/topics.ts";
+import type { ClaimTelemetry, PodTelemetry, WorkloadTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 
 interface Named {
   readonly namespace: string;

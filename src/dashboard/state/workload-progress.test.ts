@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { samplePod, sampleWorkload } from "../../../test/support/dashboard/sample-messages.ts";
+import { samplePod, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import type { PodState, WorkloadState } from "./fleet-state.ts";
 import { formatAge, formatBytes, formatShare } from "./format-values.ts";
 import { isRollingOut, ownedPods, workloadProgress } from "./workload-progress.ts";

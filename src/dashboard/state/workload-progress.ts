@@ -1,5 +1,5 @@
 /** Computes the progress of a rollout: as a fraction and as a text. */
-import type { Verdict } from "../../protocol/telemetry/verdict.ts";
+import type { Verdict } from "#protocol/telemetry/verdict.ts";
 import type { PodState, WorkloadState } from "./fleet-state.ts";
 import type { Tone } from "./tone.ts";
 

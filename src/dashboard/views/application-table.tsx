@@ -1,6 +1,6 @@
 /** A table of applications, or of the services or Jobs of one. Those with the worst verdict come first. */
-import { describeVersions, summarizeVersions } from "../../protocol/telemetry/describe-versions.ts";
-import { verdictStates } from "../../protocol/telemetry/verdict.ts";
+import { describeVersions, summarizeVersions } from "#protocol/telemetry/describe-versions.ts";
+import { verdictStates } from "#protocol/telemetry/verdict.ts";
 import { Age } from "../parts/figures.tsx";
 import { LongName } from "../parts/long-name.tsx";
 import { LongTable } from "../parts/long-table.tsx";

@@ -1,9 +1,5 @@
 /** Chooses the page for an address: an application of one workload has one page, whichever address leads to it. */
-import {
-  type ApplicationRef,
-  applicationKey,
-  applicationOfWorkload,
-} from "../../api/rules/applications/application-ref.ts";
+import { type ApplicationRef, applicationKey, applicationOfWorkload } from "#api/rules/applications/application-ref.ts";
 import { Sections } from "../extension.tsx";
 import { MissingObject } from "../parts/missing-object.tsx";
 import { Page } from "../parts/page.tsx";

@@ -1,9 +1,9 @@
 /** Orders the drain of a board from the leader, after asking for decisions, and shows its progress. */
 import { useSignal } from "@preact/signals";
 import { useRef } from "preact/hooks";
-import { apiPath } from "../../api/api-path.ts";
-import { type DrainedPod, planDrain } from "../../api/drain-plan.ts";
-import { orderDrain, readDrain } from "../../api/order-drain.ts";
+import { apiPath } from "#api/api-path.ts";
+import { type DrainedPod, planDrain } from "#api/drain-plan.ts";
+import { orderDrain, readDrain } from "#api/order-drain.ts";
 import type { KubeApi, KubeRequest } from "../link/kube-api.ts";
 import { errorMessage } from "../parts/actions.tsx";
 import { Command } from "../parts/command.tsx";

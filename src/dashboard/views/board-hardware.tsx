@@ -1,7 +1,7 @@
 /** A board's hardware, read from the board on demand. */
 
-import { apiPath } from "../../api/api-path.ts";
-import { type BoardHardware, boardHardwareSchema, formatWifi } from "../../protocol/board-hardware.ts";
+import { apiPath } from "#api/api-path.ts";
+import { type BoardHardware, boardHardwareSchema, formatWifi } from "#protocol/board-hardware.ts";
 import type { KubeApi } from "../link/kube-api.ts";
 import { useIsAllowed } from "../parts/actions.tsx";
 import { Facts } from "../parts/page.tsx";

@@ -1,7 +1,7 @@
 /** A board's labels. Those that Bramble sets itself are folded away, and cannot be edited. */
 import { useSignal } from "@preact/signals";
-import { isSystemLabel } from "../../api/board-labels.ts";
-import type { Labels } from "../../api/selectors/label-selector.ts";
+import { isSystemLabel } from "#api/board-labels.ts";
+import type { Labels } from "#api/selectors/label-selector.ts";
 import { useIsAllowed } from "../parts/actions.tsx";
 import { useDraft } from "../parts/form/use-draft.ts";
 import { onDemand } from "../parts/on-demand.tsx";

@@ -1,9 +1,9 @@
 /** Removes a board for good, after showing what is lost with it. */
 
 import { useSignal } from "@preact/signals";
-import { UsageError } from "../../lib/errors.ts";
-import { resetKeepingData } from "../../lib/reset-advice.ts";
-import type { Loss } from "../../protocol/telemetry/data-losses.ts";
+import { UsageError } from "#lib/errors.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
+import type { Loss } from "#protocol/telemetry/data-losses.ts";
 import type { KubeApi } from "../link/kube-api.ts";
 import { handOverLeadership, type RemovalFacts, readRemovalFacts, removeBoard } from "../link/remove-board.ts";
 import { errorMessage } from "../parts/actions.tsx";

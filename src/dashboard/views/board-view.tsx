@@ -1,9 +1,9 @@
 /** One board: its state, labels, hardware, pods and network links. */
 
 import { useSignal } from "@preact/signals";
-import { describeWay } from "../../api/link-way.ts";
-import { versionOfKubelet } from "../../api/release-version.ts";
-import { describeConnection, isSignalWeak } from "../../protocol/telemetry/board-connection.ts";
+import { describeWay } from "#api/link-way.ts";
+import { versionOfKubelet } from "#api/release-version.ts";
+import { describeConnection, isSignalWeak } from "#protocol/telemetry/board-connection.ts";
 import { Sections } from "../extension.tsx";
 import { administerFleet } from "../link/administer-fleet.ts";
 import { ActionButton, notAllowed, useIsAllowed } from "../parts/actions.tsx";

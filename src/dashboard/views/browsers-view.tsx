@@ -1,6 +1,6 @@
 /** The browsers that stay signed in, each with a button that signs it out. */
 import { useSignal } from "@preact/signals";
-import type { SignInRecord } from "../../protocol/dashboard-sign-in.ts";
+import type { SignInRecord } from "#protocol/dashboard-sign-in.ts";
 import { readSavedDevice } from "../link/kept-token.ts";
 import { listDevices, revokeDevice } from "../link/remembered-browsers.ts";
 import { ActionButton, useIsAllowed } from "../parts/actions.tsx";

@@ -1,6 +1,6 @@
 /** Shows how far the leader has come with a drain, and what is left on the board. */
-import type { DrainStatus, EvictedPod } from "../../api/kinds/node-drain.ts";
-import type { MoveStatus } from "../../api/kinds/volume-move.ts";
+import type { DrainStatus, EvictedPod } from "#api/kinds/node-drain.ts";
+import type { MoveStatus } from "#api/kinds/volume-move.ts";
 import { hrefOf } from "../routes.ts";
 import { startSentence } from "../state/format-values.ts";
 import type { Tone } from "../state/tone.ts";

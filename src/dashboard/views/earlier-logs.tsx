@@ -1,7 +1,7 @@
 /** The logs of a workload or pod that boards still have, including deleted pods: a list of runs, and one run's log. */
 import { useSignal } from "@preact/signals";
-import { formatBoardNames } from "../../lib/board-names.ts";
-import { type LogRun, type LogRuns, promptAnswerMs, runsMax } from "../../protocol/log-runs.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { type LogRun, type LogRuns, promptAnswerMs, runsMax } from "#protocol/log-runs.ts";
 import { readRuns } from "../link/read-log.ts";
 import { Choices, Nothing } from "../parts/page.tsx";
 import { Answered, useAnswer } from "../parts/use-answer.tsx";

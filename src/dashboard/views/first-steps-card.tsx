@@ -1,6 +1,6 @@
 /** The steps from a new fleet to one that can be relied on. Each is ticked off from the fleet's facts. */
 import { useContext, useEffect } from "preact/hooks";
-import { apiPath } from "../../api/api-path.ts";
+import { apiPath } from "#api/api-path.ts";
 import { type DashboardExtension, Extensions, type FirstStep } from "../extension.tsx";
 import { isAllowedSomewhere } from "../link/is-allowed-somewhere.ts";
 import type { KubeApi } from "../link/kube-api.ts";

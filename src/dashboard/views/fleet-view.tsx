@@ -1,5 +1,5 @@
 /** The first page: whether all is well, the boards, the applications, and what has happened. */
-import { boardMarks } from "../../protocol/telemetry/board-list.ts";
+import { boardMarks } from "#protocol/telemetry/board-list.ts";
 import { Sections } from "../extension.tsx";
 import { DeployButton } from "../parts/deploy-button.tsx";
 import { Nothing, Page } from "../parts/page.tsx";

@@ -1,8 +1,8 @@
 /** What the forms for labels share: the labels in use, and the effects of a change. */
-import { siteLabel } from "../../api/board-labels.ts";
-import { matchesNodeSelectorAndAffinity } from "../../api/rules/scheduling/node-affinity.ts";
-import type { Labels } from "../../api/selectors/label-selector.ts";
-import { formatBoardNames } from "../../lib/board-names.ts";
+import { siteLabel } from "#api/board-labels.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import type { Labels } from "#api/selectors/label-selector.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { Sections } from "../extension.tsx";
 import { listTemplates } from "../link/list-templates.ts";
 import { ApplicationLink } from "../parts/application-link.tsx";

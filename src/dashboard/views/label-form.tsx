@@ -1,6 +1,6 @@
 /** Edits a board's labels, and shows what the change affects. */
 
-import type { Labels } from "../../api/selectors/label-selector.ts";
+import type { Labels } from "#api/selectors/label-selector.ts";
 import type { Action } from "../link/kube-api.ts";
 import type { PlannedChange } from "../link/planned-change.ts";
 import { ChangeForm } from "../parts/form/change-form.tsx";

@@ -1,7 +1,7 @@
 /** Edits and applies manifests or a Compose file. Previews the changes on request, and shows each error at its line. */
 import { useSignal } from "@preact/signals";
 import { useRef } from "preact/hooks";
-import { groupOf } from "../../api/api-path.ts";
+import { groupOf } from "#api/api-path.ts";
 import type { Fault } from "../link/apply-manifest.ts";
 import { notAllowed, useIsAllowed } from "../parts/actions.tsx";
 import { TextEditor, type TextEditorHandle } from "../parts/text-editor.tsx";

@@ -1,6 +1,6 @@
 /** The pages of the menu's sections, and which of them a user gets to see. */
 import { useMemo } from "preact/hooks";
-import { apiPath, groupOf } from "../../api/api-path.ts";
+import { apiPath, groupOf } from "#api/api-path.ts";
 import { type MenuFacts, useAddedPages } from "../extension.tsx";
 import { isAllowedSomewhere } from "../link/is-allowed-somewhere.ts";
 import type { Action, KubeApi } from "../link/kube-api.ts";

@@ -1,7 +1,7 @@
 /** Follows the logs of an application on many boards, which the voter merges. Lines are always inserted as text. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import { formatBoardNames } from "../../lib/board-names.ts";
-import { type MergedLine, mergedTailLinesMax } from "../../protocol/merged-logs/merged-log-messages.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { type MergedLine, mergedTailLinesMax } from "#protocol/merged-logs/merged-log-messages.ts";
 import { keepReading, readMergedLogs } from "../link/read-log.ts";
 import { errorMessage } from "../parts/actions.tsx";
 import { LogOutput, type ShownLine } from "../parts/log-output.ts";

@@ -1,6 +1,6 @@
 /** Follows the log of a container. Lines are always inserted as text, never as markup. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { LogRun } from "../../protocol/log-runs.ts";
+import type { LogRun } from "#protocol/log-runs.ts";
 import { keepReading, readLog, readWholeLog } from "../link/read-log.ts";
 import { errorMessage } from "../parts/actions.tsx";
 import { LogOutput } from "../parts/log-output.ts";

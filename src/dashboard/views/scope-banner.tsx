@@ -1,6 +1,6 @@
 /** Shows what the user's roles hide, and lets users who cannot list namespaces enter another one. */
 import { useSignal } from "@preact/signals";
-import { dnsLabel } from "../../api/validation/names.ts";
+import { dnsLabel } from "#api/validation/names.ts";
 import { subjectLabels } from "../link/topic-filters.ts";
 import { hidden, seenNamespaces, showNamespace } from "../store.ts";
 

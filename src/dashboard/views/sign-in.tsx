@@ -1,6 +1,6 @@
 /** Signs in with a token or link, for this tab or permanently. A link needs a click, so link previews cannot spend it. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import { hasStatus, httpStatus } from "../../api/send-request.ts";
+import { hasStatus, httpStatus } from "#api/send-request.ts";
 import { Sections } from "../extension.tsx";
 import { type FleetFacts, readFleetFacts } from "../link/fleet-facts.ts";
 import { redeemLink } from "../link/remembered-browsers.ts";

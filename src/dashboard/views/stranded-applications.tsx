@@ -1,8 +1,8 @@
 /** Names the applications that may run only on a board which is about to be removed. */
 
-import { apiPath } from "../../api/api-path.ts";
-import { matchesNodeSelectorAndAffinity } from "../../api/rules/scheduling/node-affinity.ts";
-import type { Labels } from "../../api/selectors/label-selector.ts";
+import { apiPath } from "#api/api-path.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import type { Labels } from "#api/selectors/label-selector.ts";
 import type { KubeApi } from "../link/kube-api.ts";
 import { listTemplates, type Template } from "../link/list-templates.ts";
 import { ApplicationLink } from "../parts/application-link.tsx";

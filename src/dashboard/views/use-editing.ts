@@ -1,10 +1,10 @@
 /** The state of the manifest editor: the user's text, and the result of its last preview or apply. */
 import { useSignal } from "@preact/signals";
 import { useContext, useEffect, useRef } from "preact/hooks";
-import { base64OfBytes, bytesOfBase64 } from "../../api/meta/base64.ts";
-import { hasStatus, httpStatus } from "../../api/send-request.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { textOfBytes } from "../../lib/text-of-bytes.ts";
+import { base64OfBytes, bytesOfBase64 } from "#api/meta/base64.ts";
+import { hasStatus, httpStatus } from "#api/send-request.ts";
+import { UsageError } from "#lib/errors.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import { Extensions, type Files, type ProjectFormat } from "../extension.tsx";
 import { applyText, ConsentError, openText, type Round, type TextRequest } from "../link/apply-text.ts";
 import { type Edit, EditConflictError } from "../link/edited-object.ts";

@@ -1,7 +1,7 @@
 /** The actions that only one kind of workload has: scale, suspend and run. */
 
 import { useSignal } from "@preact/signals";
-import { groupOf } from "../../api/api-path.ts";
+import { groupOf } from "#api/api-path.ts";
 import { ActionButton, useIsAllowed } from "../parts/actions.tsx";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { formatCount } from "../state/format-values.ts";

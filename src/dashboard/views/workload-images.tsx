@@ -1,11 +1,11 @@
 /** The images of a workload's containers, and the form that changes one. */
 
 import { useSignal } from "@preact/signals";
-import { planWorkloadChange } from "../../api/requests/object-change.ts";
-import { isImageName } from "../../api/rules/images/image-name.ts";
-import type { PlainObject } from "../../api/rules/manifests/manifest-object.ts";
-import { listContainers, requireContainer } from "../../api/rules/template-containers.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { planWorkloadChange } from "#api/requests/object-change.ts";
+import { isImageName } from "#api/rules/images/image-name.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { listContainers, requireContainer } from "#api/rules/template-containers.ts";
+import { UsageError } from "#lib/errors.ts";
 import { Sections } from "../extension.tsx";
 import { buildPatchAction, describeRollout, isChangeable, readWorkload } from "../link/change-workload.ts";
 import { useIsAllowed } from "../parts/actions.tsx";

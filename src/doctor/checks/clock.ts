@@ -1,5 +1,5 @@
 /** Whether the clock is right, and will be right after a restart. */
-import { leapMsMax } from "../../lib/fleet-clock.ts";
+import { leapMsMax } from "#lib/fleet-clock.ts";
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 

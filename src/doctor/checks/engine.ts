@@ -1,5 +1,5 @@
 /** Checks whether the engine is suitable. `requirements.ts` checks that one exists. */
-import { type EngineName, engines } from "../../lib/engines.ts";
+import { type EngineName, engines } from "#lib/engines.ts";
 import type { EngineFacts, HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 import { classifyVersion, engineVersions } from "../programs.ts";

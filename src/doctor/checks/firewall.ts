@@ -1,6 +1,6 @@
 /** Checks whether a firewall drops packets that Bramble needs, and suggests commands that allow them. */
-import { addressAt, parsePrefix } from "../../lib/ipv4.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
+import { addressAt, parsePrefix } from "#lib/ipv4.ts";
+import type { Fault } from "#lib/parts/fault.ts";
 import type { HostFacts, Wanted } from "../facts.ts";
 import type { Finding, FixStep, Severity } from "../finding.ts";
 import { droppingChains, type FilterChain, type FilterTable, type Packet } from "../packet-filter.ts";

@@ -1,5 +1,5 @@
 /** Power supply, temperature, memory and entropy. */
-import { hotCelsius } from "../../lib/parts/hardware-faults.ts";
+import { hotCelsius } from "#lib/parts/hardware-faults.ts";
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 

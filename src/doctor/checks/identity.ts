@@ -1,5 +1,5 @@
 /** Checks the board's name, and looks for leftovers of a former fleet or another orchestrator. */
-import { resetKeepingData } from "../../lib/reset-advice.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 

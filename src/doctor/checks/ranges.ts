@@ -1,7 +1,7 @@
 /** Checks whether one of the board's networks, such as a LAN, a VPN or Docker's, overlaps the pod or Service range. */
-import { hotspotRange } from "../../lib/hotspot-range.ts";
-import { contains, overlaps, type Prefix, parsePrefix } from "../../lib/ipv4.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
+import { hotspotRange } from "#lib/hotspot-range.ts";
+import { contains, overlaps, type Prefix, parsePrefix } from "#lib/ipv4.ts";
+import type { Fault } from "#lib/parts/fault.ts";
 import type { NetworkFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 

@@ -1,5 +1,5 @@
 /** The requirements of `bramble run`, which checks exactly these before it starts. It only warns of a stopped engine. */
-import { type EngineName, engines } from "../../lib/engines.ts";
+import { type EngineName, engines } from "#lib/engines.ts";
 import type { RequirementFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 import { debianPackageOf } from "../programs.ts";

@@ -1,5 +1,5 @@
 /** Whether there is enough space, on durable media. */
-import { wornPercent } from "../../lib/parts/hardware-faults.ts";
+import { wornPercent } from "#lib/parts/hardware-faults.ts";
 import type { HostFacts, Medium, StorageFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { partContext } from "../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { pulseMs } from "../clock.ts";
 import { silentLogger } from "../logger.ts";
 import { type Part, PartLoop } from "./part-loop.ts";

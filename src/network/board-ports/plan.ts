@@ -1,6 +1,6 @@
 /** Decides who gets a port of the board that both the fleet and another program want: whoever had it first. Pure. */
 import { z } from "zod";
-import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
+import type { IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
 import type { BoardPort, PortClaim, PortGrant } from "../services/port-claims.ts";
 
 /** The address of a holder that listens on all IPv4 addresses. */

@@ -1,10 +1,10 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { partContext } from "../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { FakeServiceTable } from "../../../test/support/network/services/fake-service-table.ts";
-import { readEndpoint, readService } from "../../../test/support/network/services/service-story.ts";
-import type { BoardService } from "../../api/services/board-service.ts";
-import type { TakenPort } from "../../api/services/taken-ports.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import type { TakenPort } from "#api/services/taken-ports.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { FakeServiceTable } from "#test/support/network/services/fake-service-table.ts";
+import { readEndpoint, readService } from "#test/support/network/services/service-story.ts";
 import { forwardingRules } from "../services/forwarding-rules.ts";
 import { ServiceRules } from "../services/service-rules.ts";
 import { type PortHolder, portKey } from "./plan.ts";

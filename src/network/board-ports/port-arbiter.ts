@@ -1,12 +1,12 @@
 /** Grants the board's ports to Services and pods unless other programs have them, and reports the conflicts. */
 import { z } from "zod";
-import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
-import type { TakenPort } from "../../api/services/taken-ports.ts";
-import { msUntilNextInterval, pulseMs } from "../../lib/clock.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
+import type { TakenPort } from "#api/services/taken-ports.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { RefusalSubject } from "../kernel-support/ports.ts";
 import type { BoardPort, PortClaim, PortGate, PortGrant } from "../services/port-claims.ts";
 import {

@@ -1,6 +1,6 @@
 /** Describes the conflicts over a board's ports, for the Services and pods concerned and for the board. Pure. */
-import { formatPorts, portTakenRemedy, type TakenPort } from "../../api/services/taken-ports.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
+import { formatPorts, portTakenRemedy, type TakenPort } from "#api/services/taken-ports.ts";
+import type { Fault } from "#lib/parts/fault.ts";
 import type { RefusalSubject } from "../kernel-support/ports.ts";
 import type { PortClaim } from "../services/port-claims.ts";
 import { allAddresses, isIpv6, isLoopback, overlaps, type PortConflict, portKey } from "./plan.ts";

@@ -1,5 +1,5 @@
 /** The interfaces for testing which rules the kernel accepts, and for reporting refused rules. */
-import { type Fault, FaultError } from "../../lib/parts/fault.ts";
+import { type Fault, FaultError } from "#lib/parts/fault.ts";
 
 /**
  * Tests a ruleset in the kernel without committing it. Resolves with undefined if it is accepted, and otherwise with

@@ -2,10 +2,10 @@
 
 import { setImmediate } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
-import { partContext } from "../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { seededRandom } from "../../lib/random.ts";
+import type { Clock } from "#lib/clock.ts";
+import { seededRandom } from "#lib/random.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { AddressHolder } from "./address-holder.ts";
 import type { LanAddress } from "./plan.ts";
 import type { Advertisement, Answerer } from "./ports.ts";

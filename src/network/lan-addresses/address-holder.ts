@@ -4,8 +4,8 @@
  * takes it. Nothing of this is stored, and no voter is needed.
  */
 
-import { messageOf } from "../../lib/errors.ts";
-import type { PartContext } from "../../lib/parts/part-loop.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { PartContext } from "#lib/parts/part-loop.ts";
 import { AnsweredAddresses } from "./answered-addresses.ts";
 import {
   advertiseEveryMs,

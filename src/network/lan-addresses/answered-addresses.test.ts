@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from "vitest";
-import { partContext } from "../../../test/support/lib/part-context.ts";
-import { passTime } from "../../../test/support/lib/pass-time.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { AnsweredAddresses } from "./answered-addresses.ts";
 import type { LanAnswers } from "./ports.ts";
 

@@ -1,7 +1,7 @@
-import { messageOf } from "../../lib/errors.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { LanAddress } from "./plan.ts";
 import type { LanAnswers } from "./ports.ts";
 

@@ -1,7 +1,7 @@
 /** Finds the Services' addresses on the board's LANs, and the boards that may answer for each of them. Pure. */
-import type { BoardService } from "../../api/services/board-service.ts";
-import { fnv1a } from "../../lib/fnv.ts";
-import { includesAddress, type Prefix } from "../../lib/ipv4.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { fnv1a } from "#lib/fnv.ts";
+import { includesAddress, type Prefix } from "#lib/ipv4.ts";
 
 /** An interface of this board with an address on a LAN. */
 export interface LanLink {

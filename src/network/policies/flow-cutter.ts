@@ -1,6 +1,6 @@
-import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
+import type { IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { Elements } from "../element-table/ports.ts";
 import { forbiddenFlows } from "./forbidden-flows.ts";
 import type { Flows } from "./ports.ts";

@@ -1,8 +1,8 @@
 /** Finds established connections that NetworkPolicies forbid. The kernel's rules decide only on new ones. */
-import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
-import type { AllowedPeers, AllowedPort, AllowedTraffic } from "../../api/rules/network-policy/pod-isolation.ts";
-import { namedPortId } from "../../api/rules/network-policy/policy-peers.ts";
-import { includesAddress, parsePrefix } from "../../lib/ipv4.ts";
+import type { IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
+import type { AllowedPeers, AllowedPort, AllowedTraffic } from "#api/rules/network-policy/pod-isolation.ts";
+import { namedPortId } from "#api/rules/network-policy/policy-peers.ts";
+import { includesAddress, parsePrefix } from "#lib/ipv4.ts";
 import type { Elements } from "../element-table/ports.ts";
 import type { Flow } from "./ports.ts";
 import { groupSet, portSet } from "./traffic-rules.ts";

@@ -1,4 +1,4 @@
-import type { AllowedTraffic } from "../../api/rules/network-policy/pod-isolation.ts";
+import type { AllowedTraffic } from "#api/rules/network-policy/pod-isolation.ts";
 import type { TableChain } from "../element-table/ports.ts";
 import { type Direction, trafficRules } from "./traffic-rules.ts";
 

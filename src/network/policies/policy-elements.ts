@@ -1,7 +1,7 @@
 /** Computes the elements of the policies' table: those of the board's own pods, and those of their peers. */
-import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
-import { namedPortId, type PolicyPeer } from "../../api/rules/network-policy/policy-peers.ts";
-import { parseAddress } from "../../lib/ipv4.ts";
+import type { IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
+import { namedPortId, type PolicyPeer } from "#api/rules/network-policy/policy-peers.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 import type { Elements, TableMap } from "../element-table/ports.ts";
 import type { PolicyChains } from "./policy-chains.ts";
 import { groupSet, portSet } from "./traffic-rules.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { partContext } from "../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { FakeElementTable } from "../../../test/support/network/element-table/fake-element-table.ts";
-import type { BoardPolicyChange, IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
+import type { BoardPolicyChange, IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { FakeElementTable } from "#test/support/network/element-table/fake-element-table.ts";
 import { PolicyRules } from "./policy-rules.ts";
 import type { Flow } from "./ports.ts";
 

@@ -2,11 +2,11 @@
  * Keeps the kernel's rules up to date with the NetworkPolicies for this board's pods, element by element. While no
  * policy selects a pod of the board, there is no table.
  */
-import type { BoardPolicyChange, IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
-import type { PolicyPeer } from "../../api/rules/network-policy/policy-peers.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
+import type { BoardPolicyChange, IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
+import type { PolicyPeer } from "#api/rules/network-policy/policy-peers.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
 import { type Difference, ElementLedger } from "../element-table/element-ledger.ts";
 import { type Elements, type TableMap, type TableShape, tryTableChange } from "../element-table/ports.ts";
 import { refusalFaults } from "../kernel-support/ports.ts";

@@ -1,4 +1,4 @@
-import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
+import type { IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
 import { renderChange } from "../element-table/render-change.ts";
 import { trialTableName } from "../kernel-support/ports.ts";
 import { PolicyChains } from "./policy-chains.ts";

@@ -1,5 +1,5 @@
 /** The interfaces for cutting connections that a NetworkPolicy forbids; implemented in `platform`. */
-import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
+import type { IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
 
 /** A connection that the kernel tracks. */
 export interface Flow {

@@ -1,5 +1,5 @@
 /** The permanent parts of the tables of NetworkPolicies. */
-import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
+import type { IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
 import type { TableMap, TableShape } from "../element-table/ports.ts";
 import { bridgeName } from "../ports.ts";
 import { canaryChain } from "../render/canary.ts";

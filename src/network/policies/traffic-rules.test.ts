@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { AllowedTraffic } from "../../api/rules/network-policy/pod-isolation.ts";
+import type { AllowedTraffic } from "#api/rules/network-policy/pod-isolation.ts";
 import { type Direction, trafficRules } from "./traffic-rules.ts";
 
 const any = { peers: undefined, ports: undefined };

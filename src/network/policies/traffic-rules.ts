@@ -1,7 +1,7 @@
 /** Renders a pod's allowed traffic as nftables rules. */
-import type { AllowedPort, AllowedTraffic } from "../../api/rules/network-policy/pod-isolation.ts";
-import { namedPortId } from "../../api/rules/network-policy/policy-peers.ts";
-import { contains, type Prefix, parsePrefix } from "../../lib/ipv4.ts";
+import type { AllowedPort, AllowedTraffic } from "#api/rules/network-policy/pod-isolation.ts";
+import { namedPortId } from "#api/rules/network-policy/policy-peers.ts";
+import { contains, type Prefix, parsePrefix } from "#lib/ipv4.ts";
 
 export type Direction = "ingress" | "egress";
 

@@ -1,7 +1,7 @@
 /** Cuts off the pods whose NetworkPolicies are not in force, because nft refuses their rules or cannot be run. */
-import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
+import { messageOf } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { PodCutoff } from "./ports.ts";
 
 export interface UnprotectedPodsOptions {

@@ -1,6 +1,6 @@
 /** Rewrites the NetworkPolicy tables, as far as the kernel accepts them. Rules that cannot be enforced fail closed. */
-import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
-import { messageOf } from "../../lib/errors.ts";
+import type { IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
+import { messageOf } from "#lib/errors.ts";
 import { type Elements, type ElementTable, TableMismatch, type TableShape } from "../element-table/ports.ts";
 import { renderChange } from "../element-table/render-change.ts";
 import { type CheckRules, trialTableName } from "../kernel-support/ports.ts";

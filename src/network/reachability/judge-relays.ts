@@ -1,5 +1,5 @@
 /** Decides whether a board lacks a relay that it needs. */
-import type { Fault } from "../../lib/parts/fault.ts";
+import type { Fault } from "#lib/parts/fault.ts";
 import type { MeshPeer } from "../render/mesh.ts";
 import { withRetryAdvice } from "./judge-tunnel.ts";
 import type { QuietFindings } from "./quiet-paths.ts";

@@ -2,7 +2,7 @@
  * Decides whether this board's tunnel is blocked. A board that is off is also unreachable, so only voters count: while
  * this board is connected to another board's voter, at least one voter is running.
  */
-import type { Fault } from "../../lib/parts/fault.ts";
+import type { Fault } from "#lib/parts/fault.ts";
 
 export interface TunnelObservation {
   /** The other boards that are voters. */

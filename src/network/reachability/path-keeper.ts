@@ -1,9 +1,9 @@
 /** Joins the decisions about quiet paths with the board: it sends the notes, opens the doorbell and publishes the place. */
 
-import { placeReport } from "../../api/board-place.ts";
-import { includesAddress, parsePrefix } from "../../lib/ipv4.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import type { PartContext } from "../../lib/parts/part-loop.ts";
+import { placeReport } from "#api/board-place.ts";
+import { includesAddress, parsePrefix } from "#lib/ipv4.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { PartContext } from "#lib/parts/part-loop.ts";
 import type { QuietPathPorts, TunnelPeer } from "../ports.ts";
 import type { Mesh, MeshPeer } from "../render/mesh.ts";
 import { type PeerOrders, withOrders } from "../render/peer-changes.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { pathMtuPart } from "./path-mtu-part.ts";
 
 async function pathTo(carries: (bytes: number) => boolean) {

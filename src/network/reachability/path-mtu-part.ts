@@ -2,8 +2,8 @@
  * Finds paths that silently drop large packets, as VPN bridges and mesh Wi-Fi do, and lowers the MTU of their routes.
  * Only boards to which this one has just sent data are probed, so an idle fleet sends nothing.
  */
-import type { Clock } from "../../lib/clock.ts";
-import type { Part } from "../../lib/parts/part-loop.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Part } from "#lib/parts/part-loop.ts";
 
 /** The MTUs to try. They are multiples of 16, because WireGuard pads its packets to that. */
 const smallerMtus = [1_376, 1_328, 1_280, 1_200, 1_104, 992, 800, 576];

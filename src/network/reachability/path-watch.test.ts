@@ -2,7 +2,7 @@
 
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { endpointAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
+import { endpointAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
 import type { TunnelPeer } from "../ports.ts";
 import { type Mesh, type MeshNode, planMesh } from "../render/mesh.ts";
 import { writePathReport } from "../render/relays.ts";

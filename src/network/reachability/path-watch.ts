@@ -1,6 +1,6 @@
 /** Tracks which of the paths that are always kept alive work, and computes the report to publish when that changes. */
-import { endpointAnnotation } from "../../api/mesh-annotations.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import { endpointAnnotation } from "#api/mesh-annotations.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { TunnelPeer } from "../ports.ts";
 import { type Mesh, type MeshNode, reportingBoardOf } from "../render/mesh.ts";
 import { defaultKeepaliveSeconds } from "../render/peer-changes.ts";

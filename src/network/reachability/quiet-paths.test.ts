@@ -1,8 +1,8 @@
 /** What a board pays for its tunnels, and that every pod stays in reach. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type BoardPlan, type SimulatedBoard, SimulatedMesh } from "../../../test/support/network/simulated-mesh.ts";
-import { type Place, placeReport, withListed } from "../../api/board-place.ts";
+import { type Place, placeReport, withListed } from "#api/board-place.ts";
+import { type BoardPlan, type SimulatedBoard, SimulatedMesh } from "#test/support/network/simulated-mesh.ts";
 import type { TunnelPeer } from "../ports.ts";
 import { renderPeerChanges } from "../render/peer-changes.ts";
 import { judgeRelays } from "./judge-relays.ts";

@@ -3,7 +3,7 @@
  * and what it publishes about its place. It has no clock and sends nothing itself.
  */
 
-import { type Lan, lists, movePlace, type Place, type PlaceList, withListed } from "../../api/board-place.ts";
+import { type Lan, lists, movePlace, type Place, type PlaceList, withListed } from "#api/board-place.ts";
 import type { PeerNote, TunnelPeer, TunnelTraffic } from "../ports.ts";
 import type { MeshPeer } from "../render/mesh.ts";
 import { type PeerOrder, withCurrentKey } from "../render/peer-changes.ts";

@@ -2,11 +2,11 @@
 
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { partContext } from "../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { delay } from "../../lib/clock.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { runPart } from "../../lib/parts/part-loop.ts";
+import { delay } from "#lib/clock.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { runPart } from "#lib/parts/part-loop.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { judgePeers, type PeerCount, type PeerStates } from "./judge-peers.ts";
 import { peersPart } from "./watch-peers.ts";
 

@@ -2,10 +2,10 @@
  * Reads the tunnel's counters while packets are sent through it, and reports which boards are unreachable. On an idle
  * board it only reads one file from time to time.
  */
-import { type Clock, msUntilNextInterval, pulseMs } from "../../lib/clock.ts";
-import { UsageError } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Part } from "../../lib/parts/part-loop.ts";
+import { type Clock, msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Part } from "#lib/parts/part-loop.ts";
 import { checkAgainMs, chooseProbes, judgePeers, type PeerCount, type PeerStates } from "./judge-peers.ts";
 
 export interface WatchPeersOptions {

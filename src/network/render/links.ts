@@ -1,5 +1,5 @@
 /** The board's bridge and its routes to the other boards' pods, as lines of `ip -batch`. */
-import { addressAt, parsePrefix } from "../../lib/ipv4.ts";
+import { addressAt, parsePrefix } from "#lib/ipv4.ts";
 import { bridgeName, mtuBytes, type Route, tunnelName } from "../ports.ts";
 import type { MeshPeer } from "./mesh.ts";
 

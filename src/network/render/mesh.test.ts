@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { endpointAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
-import { overlaps, type Prefix, parsePrefix } from "../../lib/ipv4.ts";
+import { endpointAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import { overlaps, type Prefix, parsePrefix } from "#lib/ipv4.ts";
 import { type MeshNode, planMesh } from "./mesh.ts";
 
 const key = (digit: string) => `${digit.repeat(42)}A=`;

@@ -1,13 +1,8 @@
 /** Decides from the fleet's Nodes which WireGuard peers the board has, and why a Node is rejected. */
-import { siteLabel } from "../../api/board-labels.ts";
-import { type Lan, type Place, placeReport } from "../../api/board-place.ts";
-import {
-  endpointAnnotation,
-  nextKeyAnnotation,
-  placeAnnotation,
-  publicKeyAnnotation,
-} from "../../api/mesh-annotations.ts";
-import { contains, overlaps, type Prefix, parseAddress, parsePrefix } from "../../lib/ipv4.ts";
+import { siteLabel } from "#api/board-labels.ts";
+import { type Lan, type Place, placeReport } from "#api/board-place.ts";
+import { endpointAnnotation, nextKeyAnnotation, placeAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import { contains, overlaps, type Prefix, parseAddress, parsePrefix } from "#lib/ipv4.ts";
 import { type Path, type PathEnd, planPath } from "./paths.ts";
 import { pathAnnotations, type ReportingBoard, readPathReport } from "./relays.ts";
 

@@ -2,7 +2,7 @@
  * Decides how large the packets to a peer may be. On a LAN the interface's MTU says so. Beyond a router the smallest link of
  * the path decides (PPPoE, LTE, a provider's tunnel), and the messages that would report it are often filtered.
  */
-import { includesAddress, parseNetwork } from "../../lib/ipv4.ts";
+import { includesAddress, parseNetwork } from "#lib/ipv4.ts";
 import { type InterfaceAddress, mtuBytes } from "../ports.ts";
 
 /** WireGuard's maximum overhead per packet. */

@@ -1,9 +1,9 @@
 /** Both ends of every pair choose the same path, whatever their Nodes say. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { siteLabel } from "../../api/board-labels.ts";
-import { type Place, placeReport } from "../../api/board-place.ts";
-import { endpointAnnotation, placeAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
+import { siteLabel } from "#api/board-labels.ts";
+import { type Place, placeReport } from "#api/board-place.ts";
+import { endpointAnnotation, placeAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
 import { type MeshNode, type MeshVoter, planMesh } from "./mesh.ts";
 import { writePathReport } from "./relays.ts";
 

@@ -2,7 +2,7 @@
  * Decides the path between two boards from their Nodes, without a packet between them. Both must come to the same result,
  * because WireGuard accepts a board's packets from one peer only.
  */
-import { isSameLan, lists, nameLan, type Place } from "../../api/board-place.ts";
+import { isSameLan, lists, nameLan, type Place } from "#api/board-place.ts";
 import { type ReportingBoard, relayBetween } from "./relays.ts";
 
 export interface PathEnd extends ReportingBoard {

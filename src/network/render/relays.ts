@@ -4,7 +4,7 @@
  * the choice depends only on the annotations of the two Nodes. This is the way of releases up to 0.8.0, which keep every
  * tunnel alive. It holds for each pair in which a board has no place (`paths.ts`).
  */
-import { relayedAnnotation, relaysAnnotation } from "../../api/mesh-annotations.ts";
+import { relayedAnnotation, relaysAnnotation } from "#api/mesh-annotations.ts";
 
 export const pathAnnotations = [relaysAnnotation, relayedAnnotation] as const;
 

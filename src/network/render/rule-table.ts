@@ -1,4 +1,4 @@
-import { hotspotCidr, mayHaveHotspot } from "../../lib/hotspot-range.ts";
+import { hotspotCidr, mayHaveHotspot } from "#lib/hotspot-range.ts";
 import { bridgeName, tableName, tunnelName } from "../ports.ts";
 import { serviceMark } from "../services/connection-mark.ts";
 import { canaryChain } from "./canary.ts";

@@ -2,7 +2,7 @@
  * Lowers the segment size that TCP connections agree on, for pods and for the board itself. Without that, a download hangs
  * wherever a link with a small MTU drops large packets and tells nobody, as those of mobile networks do.
  */
-import { formatPrefix, parseNetwork } from "../../lib/ipv4.ts";
+import { formatPrefix, parseNetwork } from "#lib/ipv4.ts";
 import { bridgeName, type InterfaceAddress } from "../ports.ts";
 import { routedMtuBytes } from "./path-mtu.ts";
 

@@ -4,9 +4,9 @@
  *
  *     0xb7 | 1 bit: this board's endpoints only | 1 bit: UDP | 6 bits: port index | last 16 bits of the cluster address
  */
-import type { ServiceProtocol } from "../../api/services/board-service.ts";
-import { hostPortsMax, markedPortsMax } from "../../api/services/port-limits.ts";
-import { parseAddress } from "../../lib/ipv4.ts";
+import type { ServiceProtocol } from "#api/services/board-service.ts";
+import { hostPortsMax, markedPortsMax } from "#api/services/port-limits.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 
 /** Matches the connections of all Services, as in `ct mark and <mask> == <value>`. */
 export const serviceMark = { mask: "0xff000000", value: "0xb7000000" } as const;

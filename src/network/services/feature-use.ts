@@ -1,6 +1,6 @@
 /** Tracks which objects use optional features of the Services' table and which of these the kernel refuses. */
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
 import type { Elements } from "../element-table/ports.ts";
 import { type CheckRules, type RefusalSubject, type ReportRefusal, RulesRefused } from "../kernel-support/ports.ts";
 import { describeRefusal, tryRules } from "../kernel-support/try-rules.ts";

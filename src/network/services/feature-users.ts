@@ -1,6 +1,6 @@
 /** Describes Services and pods with host ports as users of the table's features. */
-import type { HostPort } from "../../api/kinds/host-ports.ts";
-import type { BoardService } from "../../api/services/board-service.ts";
+import type { HostPort } from "#api/kinds/host-ports.ts";
+import type { BoardService } from "#api/services/board-service.ts";
 import type { FeatureUser } from "./feature-use.ts";
 import { findFixedAddressProblem, fixedAddressElements } from "./fixed-addresses.ts";
 import { type ForwardingRules, whyExternalPortReserved, whyNodePortReserved } from "./forwarding-rules.ts";

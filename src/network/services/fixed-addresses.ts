@@ -2,8 +2,8 @@
  * The rules for the fixed addresses of Services. Each element names a pod of the Service's namespace, so an address
  * has no effect on other namespaces or on the board. An address of the LAN is forwarded only by the board that holds it.
  */
-import type { BoardService } from "../../api/services/board-service.ts";
-import { isAllowedTarget } from "../../api/services/usable-endpoints.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { isAllowedTarget } from "#api/services/usable-endpoints.ts";
 import type { Elements, TableChain, TableMap } from "../element-table/ports.ts";
 import { fixedAddressMark } from "./connection-mark.ts";
 import type { ForwardingRules } from "./forwarding-rules.ts";

@@ -1,7 +1,7 @@
 /** Which of a Service's addresses and ports this board forwards. */
-import type { BoardServicePort } from "../../api/services/board-service.ts";
-import { lanAdvertisementPort } from "../../api/services/kept-ports.ts";
-import { addressAt, includesAddress, parsePrefix } from "../../lib/ipv4.ts";
+import type { BoardServicePort } from "#api/services/board-service.ts";
+import { lanAdvertisementPort } from "#api/services/kept-ports.ts";
+import { addressAt, includesAddress, parsePrefix } from "#lib/ipv4.ts";
 
 export interface ForwardingRules {
   readonly isClusterAddress: (address: string) => boolean;

@@ -1,6 +1,6 @@
 /** The ports that Services and pods ask for on the board's own addresses. Each is forwarded only once it is granted. */
-import type { HostPort } from "../../api/kinds/host-ports.ts";
-import { type BoardService, isPublicService } from "../../api/services/board-service.ts";
+import type { HostPort } from "#api/kinds/host-ports.ts";
+import { type BoardService, isPublicService } from "#api/services/board-service.ts";
 import type { Elements } from "../element-table/ports.ts";
 import type { RefusalSubject } from "../kernel-support/ports.ts";
 import type { ForwardingRules } from "./forwarding-rules.ts";

@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { parseScenario, renderScenario } from "../../../test/support/lib/scenario-file.ts";
-import { ServiceStory } from "../../../test/support/network/services/service-story.ts";
+import { parseScenario, renderScenario } from "#test/support/lib/scenario-file.ts";
+import { ServiceStory } from "#test/support/network/services/service-story.ts";
 
 const directory = join(import.meta.dirname, "testdata");
 const isRewriting = process.env["BRAMBLE_REWRITE_SCENARIOS"] === "1";

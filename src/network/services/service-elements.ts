@@ -3,11 +3,11 @@
  * of endpoints, and the mark with a random choice to one endpoint. So a change of the Service touches only few
  * elements.
  */
-import type { HostPort } from "../../api/kinds/host-ports.ts";
-import type { BoardService, BoardServicePort } from "../../api/services/board-service.ts";
-import { markedPortsMax } from "../../api/services/port-limits.ts";
-import { rankEndpoints, type Target, usableTargets } from "../../api/services/usable-endpoints.ts";
-import { contains, formatAddress, parseAddress, parseNetwork } from "../../lib/ipv4.ts";
+import type { HostPort } from "#api/kinds/host-ports.ts";
+import type { BoardService, BoardServicePort } from "#api/services/board-service.ts";
+import { markedPortsMax } from "#api/services/port-limits.ts";
+import { rankEndpoints, type Target, usableTargets } from "#api/services/usable-endpoints.ts";
+import { contains, formatAddress, parseAddress, parseNetwork } from "#lib/ipv4.ts";
 import type { Elements } from "../element-table/ports.ts";
 import { allPortsMark, connectionMark, hostPortMark } from "./connection-mark.ts";
 import { type ForwardingRules, whyExternalPortReserved, whyNodePortReserved } from "./forwarding-rules.ts";

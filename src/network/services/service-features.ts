@@ -2,7 +2,7 @@
  * The optional parts of the Services' table. A part is in the kernel only while an object uses it, and is left out if the
  * kernel refuses it.
  */
-import { type BoardService, isPublicService } from "../../api/services/board-service.ts";
+import { type BoardService, isPublicService } from "#api/services/board-service.ts";
 
 export const serviceFeatures = [
   "rejection",

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { partContext } from "../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { FakeServiceTable } from "../../../test/support/network/services/fake-service-table.ts";
-import { readEndpoint, readService } from "../../../test/support/network/services/service-story.ts";
-import type { BoardService } from "../../api/services/board-service.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { FakeServiceTable } from "#test/support/network/services/fake-service-table.ts";
+import { readEndpoint, readService } from "#test/support/network/services/service-story.ts";
 import { forwardingRules } from "./forwarding-rules.ts";
 import type { StaleFlow } from "./ports.ts";
 import { ServiceRules } from "./service-rules.ts";

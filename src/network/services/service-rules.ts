@@ -3,14 +3,14 @@
  * process: the next one compares it with the Services and corrects the difference.
  */
 
-import type { HostPort } from "../../api/kinds/host-ports.ts";
-import { type BoardService, type BoardServiceChange, isPublicService } from "../../api/services/board-service.ts";
-import { hostPortsMax } from "../../api/services/port-limits.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { isPrivate } from "../../lib/ipv4.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import { type Outcome, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
-import { sameJson } from "../../lib/same-json.ts";
+import type { HostPort } from "#api/kinds/host-ports.ts";
+import { type BoardService, type BoardServiceChange, isPublicService } from "#api/services/board-service.ts";
+import { hostPortsMax } from "#api/services/port-limits.ts";
+import { messageOf } from "#lib/errors.ts";
+import { isPrivate } from "#lib/ipv4.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type Difference, ElementLedger } from "../element-table/element-ledger.ts";
 import { type Elements, TableMismatch, tryTableChange } from "../element-table/ports.ts";
 import { RulesRefused, refusalFaults } from "../kernel-support/ports.ts";

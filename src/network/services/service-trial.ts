@@ -1,5 +1,5 @@
 /** Finds out which features of Services the kernel accepts, with the real table for a sample Service. */
-import type { BoardService } from "../../api/services/board-service.ts";
+import type { BoardService } from "#api/services/board-service.ts";
 import { renderChange } from "../element-table/render-change.ts";
 import { type CheckRules, trialTableName } from "../kernel-support/ports.ts";
 import { type Refusal, tryRules } from "../kernel-support/try-rules.ts";

@@ -1,6 +1,6 @@
 /** The maps of the Services' table and the chains that use them, for the features that are in use. */
 
-import { hotspotCidr, mayHaveHotspot } from "../../lib/hotspot-range.ts";
+import { hotspotCidr, mayHaveHotspot } from "#lib/hotspot-range.ts";
 import type { TableChain, TableMap, TableShape } from "../element-table/ports.ts";
 import { bridgeName, tunnelName } from "../ports.ts";
 import { canaryChain } from "../render/canary.ts";

@@ -1,6 +1,6 @@
-import { messageOf, UsageError } from "../../lib/errors.ts";
-import { resetKeepingData } from "../../lib/reset-advice.ts";
-import type { Succession } from "../../protocol/rekey-exchange.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
+import type { Succession } from "#protocol/rekey-exchange.ts";
 import type { BoardPki } from "../host/fleet-directory.ts";
 import { requireUsable } from "../mqtt/tls-credentials.ts";
 

@@ -1,12 +1,12 @@
 /** A part is one component of a board's process. It receives the board's context, and only the services it declares. */
 
-import type { BoardContext } from "../../agent/board-context.ts";
-import type { LinkWay } from "../../api/link-way.ts";
-import { type Part, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
-import type { BoardServices, Need, Offer } from "../../lib/parts/part-service.ts";
-import type { AgentLink } from "../../protocol/board-link.ts";
-import type { HomeStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
-import type { HomeTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
+import type { BoardContext } from "#agent/board-context.ts";
+import type { LinkWay } from "#api/link-way.ts";
+import { type Part, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
+import type { BoardServices, Need, Offer } from "#lib/parts/part-service.ts";
+import type { AgentLink } from "#protocol/board-link.ts";
+import type { HomeStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
+import type { HomeTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
 import type { Board } from "./board.ts";
 
 export interface HomeVoter {

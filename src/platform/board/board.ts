@@ -1,7 +1,7 @@
-import type { RunOptions } from "../../cli/cli-actions.ts";
-import type { Environment } from "../../client/controller.ts";
-import type { FleetClock } from "../../lib/fleet-clock.ts";
-import type { ReplicationTuning } from "../../replication/tuning.ts";
+import type { RunOptions } from "#cli/cli-actions.ts";
+import type { Environment } from "#client/controller.ts";
+import type { FleetClock } from "#lib/fleet-clock.ts";
+import type { ReplicationTuning } from "#replication/tuning.ts";
 import type { BoardIdentity } from "../host/board-identity.ts";
 import type { FleetDirectory } from "../host/fleet-directory.ts";
 import type { BoardCredentials } from "./board-credentials.ts";

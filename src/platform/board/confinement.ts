@@ -1,9 +1,9 @@
-import type { ApiPlugin } from "../../apiserver/api-plugin.ts";
-import type { ExtensionTransport } from "../../apiserver/extensions/ports.ts";
-import type { SliceExtension } from "../../boards/slice-extension.ts";
-import type { ControllerExtension, LeaderContext } from "../../controllers/controller-extension.ts";
-import type { BoardStreams } from "../../protocol/board-stream.ts";
-import type { SchedulerExtension } from "../../scheduler/scheduler-plugin.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import type { ExtensionTransport } from "#apiserver/extensions/ports.ts";
+import type { SliceExtension } from "#boards/slice-extension.ts";
+import type { ControllerExtension, LeaderContext } from "#controllers/controller-extension.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
 
 type ConfinedLeader = LeaderContext & { readonly boardStreams: BoardStreams };
 

@@ -1,5 +1,5 @@
-import { agentExtensionList } from "../../agent/agent-services.ts";
-import type { AgentExtension, ExtensionHost } from "../../agent/extension.ts";
+import { agentExtensionList } from "#agent/agent-services.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
 import { type BoardPart, definePart, type SharedContext } from "./board-part.ts";
 
 /** A part that only adds an extension to the agent. The agent starts and stops the extension. */

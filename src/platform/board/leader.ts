@@ -1,8 +1,8 @@
-import type { ApiServer } from "../../apiserver/api-server.ts";
-import type { Keyring } from "../../apiserver/encryption/keyring.ts";
-import type { LeaderContext } from "../../controllers/controller-extension.ts";
-import type { BoardStreams } from "../../protocol/board-stream.ts";
-import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";
+import type { ApiServer } from "#apiserver/api-server.ts";
+import type { Keyring } from "#apiserver/encryption/keyring.ts";
+import type { LeaderContext } from "#controllers/controller-extension.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
 import type { Board } from "./board.ts";
 
 /** The context from which capabilities build their leader extensions, for one term. */

@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect, createServer, type Server, type TLSSocket } from "node:tls";
-import { hostOf } from "../../lib/endpoint.ts";
+import { hostOf } from "#lib/endpoint.ts";
 import { secureContextOf, serverTlsOptions, type TlsCredentials } from "../mqtt/tls-credentials.ts";
 import { identityOf } from "../pki/peer-identity.ts";
 

@@ -3,14 +3,14 @@
  * parse are ignored.
  */
 import { z } from "zod";
-import type { MeshGauge } from "../../agent/telemetry/ports.ts";
-import { kernelDate } from "../../lib/dates.ts";
-import type { BoardNetwork } from "../../network/board-network.ts";
-import type { LanBoard } from "../../network/lan-addresses/plan.ts";
-import type { MeshNode, MeshVoter } from "../../network/render/mesh.ts";
-import { isDoorbell } from "../../network/render/peer-changes.ts";
-import type { SliceObject } from "../../protocol/board-link.ts";
-import { type DismissedVoter, dismissedVoterSchema } from "../../protocol/recovery-exchange.ts";
+import type { MeshGauge } from "#agent/telemetry/ports.ts";
+import { kernelDate } from "#lib/dates.ts";
+import type { BoardNetwork } from "#network/board-network.ts";
+import type { LanBoard } from "#network/lan-addresses/plan.ts";
+import type { MeshNode, MeshVoter } from "#network/render/mesh.ts";
+import { isDoorbell } from "#network/render/peer-changes.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import { type DismissedVoter, dismissedVoterSchema } from "#protocol/recovery-exchange.ts";
 import type { BoardIdentity } from "../host/board-identity.ts";
 
 const meshNodeSchema = z.object({

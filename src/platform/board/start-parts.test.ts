@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { BoardServices } from "../../lib/parts/part-service.ts";
+import { BoardServices } from "#lib/parts/part-service.ts";
 import { definePart, type SharedContext } from "./board-part.ts";
 import { startParts } from "./start-parts.ts";
 

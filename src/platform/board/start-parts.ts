@@ -1,6 +1,6 @@
 /** Starts a list of parts, after checking their order against their declared dependencies. */
-import { assert } from "../../lib/assert.ts";
-import type { BoardServices } from "../../lib/parts/part-service.ts";
+import { assert } from "#lib/assert.ts";
+import type { BoardServices } from "#lib/parts/part-service.ts";
 import type { BoardPart, SharedContext } from "./board-part.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describeDisk } from "../../../test/support/replication/disk-conformance.ts";
+import { describeDisk } from "#test/support/replication/disk-conformance.ts";
 import { AlignedMemory } from "./direct-writer.ts";
 import { FileDisk } from "./file-disk.ts";
 

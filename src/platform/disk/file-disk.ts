@@ -4,9 +4,9 @@ import { constants } from "node:fs";
 import { type FileHandle, open, readdir, readFile, rename, rm, statfs, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { makeDirectories } from "../../agent/volumes/make-path.ts";
-import type { Disk, DiskFile } from "../../replication/log/disk.ts";
-import { DiskFullError } from "../../replication/ports.ts";
+import { makeDirectories } from "#agent/volumes/make-path.ts";
+import type { Disk, DiskFile } from "#replication/log/disk.ts";
+import { DiskFullError } from "#replication/ports.ts";
 import { syncDirectory } from "../host/write-durably.ts";
 import { type AlignedMemory, DirectWriter, getAlignedMemory } from "./direct-writer.ts";
 

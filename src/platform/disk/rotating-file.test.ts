@@ -2,7 +2,7 @@ import { mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { silentLogger } from "../../lib/logger.ts";
+import { silentLogger } from "#lib/logger.ts";
 import { RotatingFile } from "./rotating-file.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "bramble-rotating-"));

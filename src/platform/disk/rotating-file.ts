@@ -2,9 +2,9 @@
 
 import { type FileHandle, open, rename, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { makeDirectories } from "../../agent/volumes/make-path.ts";
-import { ignoreMissing, messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import { makeDirectories } from "#agent/volumes/make-path.ts";
+import { ignoreMissing, messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
 
 export interface RotatingFileOptions {
   /** The size at which the file is renamed to `<path>.1`. Older files move to the next number. */

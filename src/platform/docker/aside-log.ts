@@ -1,8 +1,8 @@
 /** Keeps the log of a container's earlier run beside the engine's file, which the engine creates anew at the next start. */
 import { rename, rm, stat } from "node:fs/promises";
-import { readLogFiles } from "../../agent/logs/log-file.ts";
-import { asideSuffix, type RuntimeLogOptions } from "../../agent/ports/runtime.ts";
-import { ignoreMissing } from "../../lib/errors.ts";
+import { readLogFiles } from "#agent/logs/log-file.ts";
+import { asideSuffix, type RuntimeLogOptions } from "#agent/ports/runtime.ts";
+import { ignoreMissing } from "#lib/errors.ts";
 
 /** The older lines come first. */
 const parts = [".1", ""];

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { plainContainer } from "../../../test/support/agent/plain-container.ts";
-import type { RuntimeContainerSpec, RuntimeMount } from "../../agent/ports/runtime.ts";
+import type { RuntimeContainerSpec, RuntimeMount } from "#agent/ports/runtime.ts";
+import { plainContainer } from "#test/support/agent/plain-container.ts";
 import { parseInspected, toCreateOptions } from "./docker-container.ts";
 
 const spec: RuntimeContainerSpec = { ...plainContainer, name: "c", image: "i" };

@@ -1,9 +1,9 @@
 /** Translates between the agent's containers and the Engine API's. */
 import type { ContainerCreateOptions, MountSettings } from "dockerode";
 import { z } from "zod";
-import type { RuntimeContainer, RuntimeContainerSpec, RuntimeMount } from "../../agent/ports/runtime.ts";
-import { kernelDate } from "../../lib/dates.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
+import type { RuntimeContainer, RuntimeContainerSpec, RuntimeMount } from "#agent/ports/runtime.ts";
+import { kernelDate } from "#lib/dates.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 
 /**
  * Logs are kept small, so that a noisy container does not wear out an SD card. JSON is the engine's only format that

@@ -1,6 +1,6 @@
-import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
-import { engines } from "../../lib/engines.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { RuntimeUnavailableError } from "#agent/ports/runtime.ts";
+import { engines } from "#lib/engines.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { detectEngine } from "./engine-socket.ts";
 
 const absent = new Set(["ENOENT", "ECONNREFUSED", "ECONNRESET", "EPIPE", "EACCES", "ENOTSOCK"]);

@@ -1,6 +1,6 @@
 import type Dockerode from "dockerode";
 import { z } from "zod";
-import { type ContainerChange, RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
+import { type ContainerChange, RuntimeUnavailableError } from "#agent/ports/runtime.ts";
 
 const eventSchema = z.object({
   Action: z.string(),

@@ -2,9 +2,9 @@
 
 import { addAbortSignal } from "node:stream";
 import type { Container, Exec } from "dockerode";
-import { type ExecSettings, RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { untilAborted } from "../../lib/until-aborted.ts";
+import { type ExecSettings, RuntimeUnavailableError } from "#agent/ports/runtime.ts";
+import { messageOf } from "#lib/errors.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import { demultiplex } from "./demultiplex.ts";
 import { httpStatusOf, lostContainerd } from "./docker-errors.ts";
 import { killExec } from "./docker-session.ts";

@@ -1,8 +1,8 @@
 /** The images in the engine's store: finds, lists and removes them. */
 import type Dockerode from "dockerode";
 import { z } from "zod";
-import { type EngineImage, InvalidImageNameError, type StoredImage } from "../../agent/ports/runtime.ts";
-import { kernelDate } from "../../lib/dates.ts";
+import { type EngineImage, InvalidImageNameError, type StoredImage } from "#agent/ports/runtime.ts";
+import { kernelDate } from "#lib/dates.ts";
 import { callIgnoringStatuses, httpStatusOf, translateError } from "./docker-errors.ts";
 import { type EngineInfo, usesContainerdStore } from "./engine-traits.ts";
 import { parseHealthCheck } from "./image-health-check.ts";

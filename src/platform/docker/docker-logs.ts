@@ -1,7 +1,7 @@
 /** Streams a container's logs from the engine, without holding a whole log in memory. */
 import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
-import type { RuntimeLogOptions } from "../../agent/ports/runtime.ts";
+import type { RuntimeLogOptions } from "#agent/ports/runtime.ts";
 import { FrameReader } from "./demultiplex.ts";
 import { dial } from "./dial.ts";
 import { translateError } from "./docker-errors.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { readJsonLines } from "../../protocol/json-lines.ts";
+import { readJsonLines } from "#protocol/json-lines.ts";
 
 const lineBytesMax = 1024 * 1024;
 

@@ -1,12 +1,12 @@
 import { setTimeout as pause } from "node:timers/promises";
 import Dockerode from "dockerode";
 import { afterAll, describe, expect, it, vi } from "vitest";
-import { conformanceImage, runtimeConformance } from "../../../test/support/agent/runtime-conformance.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { ensurePauseImage } from "../../agent/pause-image/pause-image.ts";
-import { pauseImage } from "../../agent/pause-image/pause-name.ts";
-import type { RuntimeContainerSpec } from "../../agent/ports/runtime.ts";
-import { InvalidImageNameError, RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
+import { ensurePauseImage } from "#agent/pause-image/pause-image.ts";
+import { pauseImage } from "#agent/pause-image/pause-name.ts";
+import type { RuntimeContainerSpec } from "#agent/ports/runtime.ts";
+import { InvalidImageNameError, RuntimeUnavailableError } from "#agent/ports/runtime.ts";
+import { conformanceImage, runtimeConformance } from "#test/support/agent/runtime-conformance.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { requireEngine } from "./docker-runtime.ts";
 import { killExec } from "./docker-session.ts";
 import { engineSocketPath } from "./engine-socket.ts";

@@ -3,8 +3,8 @@ import { createServer, type IncomingMessage, type RequestListener } from "node:h
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import type { RegistryCredential } from "../../agent/ports/images.ts";
-import { type Runtime, RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
+import type { RegistryCredential } from "#agent/ports/images.ts";
+import { type Runtime, RuntimeUnavailableError } from "#agent/ports/runtime.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
 
 /** The runtime on an engine that answers with `listener` until the test ends. */

@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type Dockerode from "dockerode";
 import { z } from "zod";
-import type { DiskUse } from "../../agent/ports/machine.ts";
+import type { DiskUse } from "#agent/ports/machine.ts";
 import { directoryUse } from "../host/volumes/directory-use.ts";
 import { callIgnoringStatuses } from "./docker-errors.ts";
 import { type EngineInfo, usesContainerdStore } from "./engine-traits.ts";

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { logRequest, openStream, plainSpec, podName } from "../../../test/support/agent/stream-bench.ts";
-import { podObject } from "../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { importBusybox, type PrivateDocker, startPrivateDocker } from "../../../test/support/private-docker.ts";
-import { label } from "../../agent/pod/observed-pod.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { logRequest, openStream, plainSpec, podName } from "#test/support/agent/stream-bench.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { importBusybox, type PrivateDocker, startPrivateDocker } from "#test/support/private-docker.ts";
 import { podDialler } from "../host/network/pod-dialler.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { dockerRuntime } from "./docker-runtime.ts";

@@ -1,8 +1,8 @@
 /** Checks whether the engine and Docker's containerd answer, and recovers the one that does not. */
 import { existsSync } from "node:fs";
 import { connect } from "node:net";
-import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
-import { type EngineName, engines } from "../../lib/engines.ts";
+import { RuntimeUnavailableError } from "#agent/ports/runtime.ts";
+import { type EngineName, engines } from "#lib/engines.ts";
 import { findListeners, readProcessActivity, signalProcess } from "../host/frozen-process.ts";
 
 /** How long a hung engine may sleep before it is killed. Long, as its containers die too without `live-restore`. */

@@ -1,8 +1,8 @@
 /** Finds the board's engine and its socket. The engine need not be running. */
 import { existsSync, readlinkSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { type EngineName, engines, podmanSettingsPath } from "../../lib/engines.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { type EngineName, engines, podmanSettingsPath } from "#lib/engines.ts";
+import { UsageError } from "#lib/errors.ts";
 
 /** Returns the container engine that is configured for this board. `root` is `/` except in tests. */
 export function configuredEngine(root = "/"): EngineName {

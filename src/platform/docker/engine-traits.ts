@@ -1,7 +1,7 @@
 /** Detects the differences between engines and versions from `GET /version` and `GET /info`. */
 import type Dockerode from "dockerode";
 import { z } from "zod";
-import type { EngineName } from "../../lib/engines.ts";
+import type { EngineName } from "#lib/engines.ts";
 
 /** The API versions of Docker 20.10 and Docker 29. */
 const apiVersionMin = "1.41";

@@ -4,7 +4,7 @@
  * whole unless about as much arrives later than two seconds after the command was last seen alive.
  */
 import type { Exec, ExecInspectInfo } from "dockerode";
-import { hasErrorCode } from "../../lib/errors.ts";
+import { hasErrorCode } from "#lib/errors.ts";
 
 const cutAfterMs = 2_000;
 /** Half of Docker's buffer. */

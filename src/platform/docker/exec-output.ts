@@ -3,7 +3,7 @@
  * that it could not pass on, and reports no error. Until the reader goes on, no other command of that container ends.
  */
 import type { Readable } from "node:stream";
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { ExecExit } from "./exec-exit.ts";
 
 const checkEveryMs = 200;

@@ -1,6 +1,6 @@
 /** Reads the `HEALTHCHECK` from an image's configuration. */
 import { z } from "zod";
-import type { ImageHealthCheck } from "../../agent/ports/runtime.ts";
+import type { ImageHealthCheck } from "#agent/ports/runtime.ts";
 
 /** Timers cannot wait for much more than 24 days. */
 const secondsMax = 7 * 86_400;

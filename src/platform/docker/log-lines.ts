@@ -3,8 +3,8 @@
  * stored in pieces, each with a timestamp, and the last without its line feed. And after a log rotation, a client that
  * follows the log receives the start of the new file twice.
  */
-import { type GapCheck, gapNotice } from "../../agent/logs/log-file.ts";
-import { fnv1a } from "../../lib/fnv.ts";
+import { type GapCheck, gapNotice } from "#agent/logs/log-file.ts";
+import { fnv1a } from "#lib/fnv.ts";
 import type { EngineFrame } from "./demultiplex.ts";
 
 /** The length of a UTC timestamp such as `2026-01-02T03:04:05.123456789Z `. */

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
+import { RuntimeUnavailableError } from "#agent/ports/runtime.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
 import { EnginePulse } from "./engine-pulse.ts";
 import { EngineTraits } from "./engine-traits.ts";

@@ -3,9 +3,9 @@
  * cgroup, which systemd may have removed by then. Docker 20.10 also ignores an `oom` event that comes after `die`.
  */
 import { constants, openSync, readSync } from "node:fs";
-import type { RuntimeContainer } from "../../agent/ports/runtime.ts";
-import { hasErrorCode } from "../../lib/errors.ts";
-import { forgetOldest } from "../../lib/forget-oldest.ts";
+import type { RuntimeContainer } from "#agent/ports/runtime.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { forgetOldest } from "#lib/forget-oldest.ts";
 
 /** The exit code after SIGKILL: 128 + 9. */
 export const killedExitCode = 137;

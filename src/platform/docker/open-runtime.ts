@@ -1,5 +1,5 @@
 /** Opens the `Runtime` for either engine. The Podman code is loaded only if Podman is the engine. */
-import type { Runtime } from "../../agent/ports/runtime.ts";
+import type { Runtime } from "#agent/ports/runtime.ts";
 import type { PodmanOptions } from "../podman/podman-runtime.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
 import { detectEngine } from "./engine-socket.ts";

@@ -5,7 +5,7 @@
 import { existsSync } from "node:fs";
 import { chmod, mkdir, readdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import type { RuntimeContainerSpec } from "../../agent/ports/runtime.ts";
+import type { RuntimeContainerSpec } from "#agent/ports/runtime.ts";
 import { type RunCommand, runCommand } from "../host/run-command.ts";
 import { toLimits } from "./docker-container.ts";
 import type { WeightScale } from "./engine-traits.ts";

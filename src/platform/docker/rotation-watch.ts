@@ -4,7 +4,7 @@
  */
 import { stat } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
-import { readLogFiles } from "../../agent/logs/log-file.ts";
+import { readLogFiles } from "#agent/logs/log-file.ts";
 
 const pollMs = 200;
 const marksMax = 1_000;

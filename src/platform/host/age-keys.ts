@@ -4,10 +4,10 @@ import * as fs from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { env, platform } from "node:process";
-import type { AgeKeys } from "../../api-machinery/sops/data-key.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { readUserFile } from "../../lib/read-user-file.ts";
-import { textOfBytes } from "../../lib/text-of-bytes.ts";
+import type { AgeKeys } from "#api-machinery/sops/data-key.ts";
+import { messageOf } from "#lib/errors.ts";
+import { readUserFile } from "#lib/read-user-file.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 
 /** A place that cannot be read is named in the message only if no other place has a key that fits. */
 export function readAgeKeys(): AgeKeys {

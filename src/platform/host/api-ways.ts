@@ -1,5 +1,5 @@
-import { isSameWay, type LinkWay } from "../../api/link-way.ts";
-import { hostOf, parseEndpoint } from "../../lib/endpoint.ts";
+import { isSameWay, type LinkWay } from "#api/link-way.ts";
+import { hostOf, parseEndpoint } from "#lib/endpoint.ts";
 import { findProxyWay } from "./network/proxy-tunnel.ts";
 import type { VoterNames } from "./voter-names.ts";
 

@@ -1,9 +1,9 @@
 /** The contents of `identity.json`: a board's name, address and ports, and how it reaches its fleet. */
 import { z } from "zod";
-import { messageOf, UsageError } from "../../lib/errors.ts";
-import { voterIdPattern } from "../../lib/voter-id.ts";
-import { defaultTelemetryPort, nodeNamePattern, sharedBrokerSchema } from "../../protocol/join-exchange.ts";
-import type { Member, VoterId } from "../../replication/ports.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { voterIdPattern } from "#lib/voter-id.ts";
+import { defaultTelemetryPort, nodeNamePattern, sharedBrokerSchema } from "#protocol/join-exchange.ts";
+import type { Member, VoterId } from "#replication/ports.ts";
 
 const port = z.int().min(1).max(65_535);
 const voterId = z.custom<VoterId>(

@@ -1,5 +1,5 @@
 /** On macOS and Windows, bramble is only a client of a fleet. */
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 const systems: Partial<Record<NodeJS.Platform, string>> = { darwin: "macOS", win32: "Windows" };
 

@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
-import { parseZoneFile } from "../../api/rules/cron-job/zone-file.ts";
-import { parseZoneRule } from "../../api/rules/cron-job/zone-rule.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { parseZoneFile } from "#api/rules/cron-job/zone-file.ts";
+import { parseZoneRule } from "#api/rules/cron-job/zone-rule.ts";
 import { boardTimeZones } from "./board-time-zones.ts";
 
 const hourMs = 3_600_000;

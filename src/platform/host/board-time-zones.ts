@@ -1,8 +1,8 @@
 /** Uses the board's tzdata package if it is newer than Node's built-in time zones, which only a release updates. */
 import { closeSync, openSync, readFileSync, readSync } from "node:fs";
 import { join } from "node:path";
-import { runtimeTimeZone, type TimeZones } from "../../api/rules/cron-job/time-zone.ts";
-import { parseZoneFile } from "../../api/rules/cron-job/zone-file.ts";
+import { runtimeTimeZone, type TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import { parseZoneFile } from "#api/rules/cron-job/zone-file.ts";
 
 const zoneName = /^[\w+-]+(\/[\w+-]+)*$/;
 

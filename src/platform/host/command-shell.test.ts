@@ -1,5 +1,5 @@
 import { expect, it, vi } from "vitest";
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { runInShell } from "./command-shell.ts";
 import { CommandError } from "./run-command.ts";
 

@@ -3,9 +3,9 @@
  * pauses a voter for 6 ms, but the shell for less than 1 ms.
  */
 
-import { assert } from "../../lib/assert.ts";
-import { OperationalError } from "../../lib/errors.ts";
-import { quoteForShell } from "../../lib/quote-for-shell.ts";
+import { assert } from "#lib/assert.ts";
+import { OperationalError } from "#lib/errors.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
 import { type Command, killProcessGroup, type StartedProcess, startProcess } from "./child-process.ts";
 import { CommandError, commandEnvironment, type RunCommand, runCommand } from "./run-command.ts";
 

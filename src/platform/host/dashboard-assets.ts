@@ -2,9 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import type { AssetEncoding, DashboardAsset, DashboardAssets } from "../../apiserver/dashboard/dashboard-assets.ts";
-import { assert } from "../../lib/assert.ts";
-import { ignoreMissing } from "../../lib/errors.ts";
+import type { AssetEncoding, DashboardAsset, DashboardAssets } from "#apiserver/dashboard/dashboard-assets.ts";
+import { assert } from "#lib/assert.ts";
+import { ignoreMissing } from "#lib/errors.ts";
 import { embeddedFile } from "./embedded-files.ts";
 
 const listSchema = z.array(

@@ -3,12 +3,12 @@
 import { chmod, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { makeDirectories } from "../../agent/volumes/make-path.ts";
-import { diskRemedy, withDiskRemedy } from "../../lib/disk-faults.ts";
-import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
-import { resetKeepingData } from "../../lib/reset-advice.ts";
-import { type FirstSignIn, firstSignInSchema } from "../../protocol/first-sign-in.ts";
+import { makeDirectories } from "#agent/volumes/make-path.ts";
+import { diskRemedy, withDiskRemedy } from "#lib/disk-faults.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
+import { type FirstSignIn, firstSignInSchema } from "#protocol/first-sign-in.ts";
 import { type BoardIdentity, parseIdentity, serializeIdentity } from "./board-identity.ts";
 import { type KnownAddress, knownAddressesFile, readKnownAddresses } from "./known-addresses.ts";
 import { requireNewFile } from "./new-file.ts";

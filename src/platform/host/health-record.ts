@@ -1,9 +1,9 @@
 /** Shares the health table of the running bramble with local commands. */
 import { existsSync } from "node:fs";
 import { z } from "zod";
-import { healthRowSchema } from "../../api/rules/health-row.ts";
-import type { HostRoot } from "../../doctor/ports.ts";
-import type { HealthRow } from "../../lib/parts/fault.ts";
+import { healthRowSchema } from "#api/rules/health-row.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
 import { writeRunRecord } from "./run-record.ts";
 
 const recordPath = "/run/bramble/health.json";

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { GCProfiler } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { beforeEach, describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { type Heap, HeapTuner, hasRoomForLargeHeap, heapBlockingIf, v8Heap } from "./heap-tuning.ts";
 
 let clock: VirtualClock;

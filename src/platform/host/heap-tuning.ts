@@ -9,7 +9,7 @@ import { totalmem } from "node:os";
 import { constants, PerformanceObserver } from "node:perf_hooks";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import type { Clock } from "../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { useOptimizingCompilers, useQuickCompilers } from "./optimizing-compilers.ts";
 
 /** The heap to tune; `v8Heap` is that of this process. */

@@ -1,7 +1,7 @@
 /** Installs programs from Debian's packages when they are first needed. */
 
 import { once } from "node:events";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { startProcess } from "./child-process.ts";
 import { proxyEnvironment } from "./proxy-environment.ts";
 import { isInstalled, searchPath } from "./run-command.ts";

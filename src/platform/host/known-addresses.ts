@@ -1,7 +1,7 @@
 /** The file in which a board keeps the addresses to which it returns, its own first. */
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
-import { jsonAs } from "../../lib/parse-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 export const knownAddressesFile = "addresses.json";
 

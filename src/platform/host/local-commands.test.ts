@@ -2,7 +2,7 @@ import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { eventually } from "../../../test/support/lib/eventually.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { sendLocalCommand, serveLocalCommands } from "./local-commands.ts";
 
 let directory: string;

@@ -7,7 +7,7 @@ import { mkdir, rm } from "node:fs/promises";
 import { connect, createServer, type Socket } from "node:net";
 import { dirname } from "node:path";
 import { text } from "node:stream/consumers";
-import { messageOf } from "../../lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import { readHalfOpen } from "./read-half-open.ts";
 
 const socketPath = "/run/bramble/commands.sock";

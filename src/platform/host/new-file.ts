@@ -1,6 +1,6 @@
 /** Checks the name of a file that a command is about to write, before the command does anything else. */
 import { lstat, rm, writeFile } from "node:fs/promises";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 
 /** Throws `UsageError` if the file exists or cannot be created. Leaves nothing behind. */
 export async function requireNewFile(path: string): Promise<void> {

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { readFromTarGz } from "./read-from-tar-gz.ts";
 import { findReleaseSource, type ReleaseSource } from "./release-source.ts";
 

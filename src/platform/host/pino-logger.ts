@@ -1,5 +1,5 @@
 import { type Logger as Pino, pino, stdTimeFunctions } from "pino";
-import type { Logger } from "../../lib/logger.ts";
+import type { Logger } from "#lib/logger.ts";
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
 

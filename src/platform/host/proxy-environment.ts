@@ -1,6 +1,6 @@
 /** The HTTP proxy of this process: the setting `httpProxy`, or else the variables that the process was started with. */
-import { includesAddress, parseNetwork } from "../../lib/ipv4.ts";
-import { percentDecode } from "../../lib/percent-decode.ts";
+import { includesAddress, parseNetwork } from "#lib/ipv4.ts";
+import { percentDecode } from "#lib/percent-decode.ts";
 
 export interface ProxySetting {
   readonly url: string;

@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { countBytes } from "../../lib/counted.ts";
-import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
+import { countBytes } from "#lib/counted.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
 import { download, downloadFailure } from "../http/download.ts";
 import { readLargeFile, withFreedBuffers } from "./large-files.ts";
 

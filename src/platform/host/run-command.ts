@@ -1,7 +1,7 @@
 import { existsSync, type Stats, statSync } from "node:fs";
 import { join } from "node:path";
-import { debianPackageOf } from "../../doctor/programs.ts";
-import { hasErrorCode, UsageError } from "../../lib/errors.ts";
+import { debianPackageOf } from "#doctor/programs.ts";
+import { hasErrorCode, UsageError } from "#lib/errors.ts";
 import { type Command, finishProcess, startProcess } from "./child-process.ts";
 
 /** A command that ended with another status than 0. */

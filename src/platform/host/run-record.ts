@@ -2,7 +2,7 @@
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { z } from "zod";
-import { jsonAs } from "../../lib/parse-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 /** Reads a JSON record; undefined if it is missing or invalid. */
 export async function readRunRecord<T>(path: string, schema: z.ZodType<T>): Promise<T | undefined> {

@@ -2,7 +2,7 @@
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
 
 /** The parent of temporary directories. Avoids /tmp, which is in memory on many boards. */
 export const scratchParent = (): string =>

@@ -1,5 +1,5 @@
 import { randomBytes, randomInt } from "node:crypto";
-import type { Random } from "../../lib/random.ts";
+import type { Random } from "#lib/random.ts";
 
 /** Cryptographic random numbers, for values that must not be guessed. */
 export const secureRandom: Random = {

@@ -2,9 +2,9 @@
  * Replaces a server of which apt has upgraded the program or a library. The packages restart only the system's own
  * services, so Bramble's servers would keep their old code until the next boot.
  */
-import { messageOf } from "../../lib/errors.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import type { PartContext } from "../../lib/parts/part-loop.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { PartContext } from "#lib/parts/part-loop.ts";
 import { readKernelFile } from "./measurements/kernel-text.ts";
 
 const checkEveryMs = 60_000;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { silentLogger } from "../../lib/logger.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { serviceManager } from "./service-manager.ts";
 
 function underSystemd(env: Readonly<Record<string, string>>, fails = false) {

@@ -2,9 +2,9 @@
  * Notifies systemd that this board has started, is alive, and stops. Node has no Unix datagram sockets, so
  * `systemd-notify` sends the messages: docs/decisions/systemd-service.md. Without systemd nothing is sent.
  */
-import type { Clock } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
 import type { RunCommand } from "./run-command.ts";
 
 export interface ServiceManager {

@@ -1,8 +1,8 @@
 /** Where the state of a restored fleet comes from, and how it is changed before any voter runs. */
 
-import type { EncryptionKey } from "../../apiserver/encryption/keyring.ts";
-import type { RestoredFleet, RestoreOptions } from "../../cli/cli-actions.ts";
-import type { Mutation, StoreReader } from "../../store/types.ts";
+import type { EncryptionKey } from "#apiserver/encryption/keyring.ts";
+import type { RestoredFleet, RestoreOptions } from "#cli/cli-actions.ts";
+import type { Mutation, StoreReader } from "#store/types.ts";
 import type { BoardIdentity } from "./board-identity.ts";
 
 /** The source of a snapshot that is taken from a backup. */

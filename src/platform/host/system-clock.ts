@@ -1,7 +1,7 @@
-import type { Clock } from "../../lib/clock.ts";
-import { fleetDate } from "../../lib/dates.ts";
-import { Pacer } from "../../lib/pacer.ts";
-import type { Random } from "../../lib/random.ts";
+import type { Clock } from "#lib/clock.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { Pacer } from "#lib/pacer.ts";
+import type { Random } from "#lib/random.ts";
 
 /** The longest delay that `setTimeout` supports. With a longer one, it fires immediately. */
 const timeoutMsMax = 2 ** 31 - 1;

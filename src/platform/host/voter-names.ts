@@ -2,9 +2,9 @@
 
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
-import { linkWaySchema } from "../../api/link-way.ts";
-import { parseEndpoint } from "../../lib/endpoint.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
+import { linkWaySchema } from "#api/link-way.ts";
+import { parseEndpoint } from "#lib/endpoint.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 export const voterNamesFile = "voter-names.json";
 

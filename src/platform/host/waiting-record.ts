@@ -1,9 +1,9 @@
 /** The files of a board that waits for approval: its key, which its ID comes from, and what it last heard. */
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { ignoreMissing } from "../../lib/errors.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
-import { type WaitingRecord, waitingRecordFile, waitingRecordSchema } from "../../protocol/join-exchange.ts";
+import { ignoreMissing } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { type WaitingRecord, waitingRecordFile, waitingRecordSchema } from "#protocol/join-exchange.ts";
 import { writeDurably } from "./write-durably.ts";
 
 const keyFile = "waiting.key";

@@ -3,8 +3,8 @@ import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { unescape as decoded } from "node:querystring";
 import { pipeline } from "node:stream";
 import { createBrotliDecompress, createUnzip } from "node:zlib";
-import { FetchError } from "../../agent/ports/images.ts";
-import { messageOf } from "../../lib/errors.ts";
+import { FetchError } from "#agent/ports/images.ts";
+import { messageOf } from "#lib/errors.ts";
 import { basicAuthorization, type Exchange, followRedirects, sendHttpRequest, streamBody } from "./http-exchange.ts";
 import { createProxyAgent } from "./proxy-agent.ts";
 

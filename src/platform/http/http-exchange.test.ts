@@ -1,8 +1,8 @@
 import { createServer, type RequestListener } from "node:http";
 import { expect, it, onTestFinished } from "vitest";
-import { listen } from "../../../test/support/capabilities/images/board/test-registry.ts";
-import { collectBytes } from "../../capabilities/images/board/bytes.ts";
-import { chooseEngineProxy } from "../../capabilities/images/linux/engine-network.ts";
+import { collectBytes } from "#capabilities/images/board/bytes.ts";
+import { chooseEngineProxy } from "#capabilities/images/linux/engine-network.ts";
+import { listen } from "#test/support/capabilities/images/board/test-registry.ts";
 import { sendHttpRequest, streamBody } from "./http-exchange.ts";
 import { readSocket } from "./read-socket.ts";
 

@@ -2,10 +2,10 @@
 import { type ClientRequest, type IncomingMessage, request as plainRequest } from "node:http";
 import { type RequestOptions, request as secureRequest } from "node:https";
 import type { Readable, Writable } from "node:stream";
-import { FetchError, trickleBytes } from "../../agent/ports/images.ts";
-import { startDeadline } from "../../lib/clock.ts";
-import { hasErrorCode, messageOf, mostSpecificError } from "../../lib/errors.ts";
-import { untilAborted } from "../../lib/until-aborted.ts";
+import { FetchError, trickleBytes } from "#agent/ports/images.ts";
+import { startDeadline } from "#lib/clock.ts";
+import { hasErrorCode, messageOf, mostSpecificError } from "#lib/errors.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { Gatherer } from "./gatherer.ts";
 import { findLoginError, toProxyError } from "./proxy-agent.ts";

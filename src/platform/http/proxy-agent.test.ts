@@ -1,9 +1,9 @@
 import { createServer } from "node:http";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { listen } from "../../../test/support/capabilities/images/board/test-registry.ts";
-import { proxyPassword, TestProxy } from "../../../test/support/test-proxy.ts";
-import { outsideCarrier } from "../../capabilities/monitoring/linux/outside-carrier.ts";
-import { parseConfiguration } from "../../cli/configuration.ts";
+import { outsideCarrier } from "#capabilities/monitoring/linux/outside-carrier.ts";
+import { parseConfiguration } from "#cli/configuration.ts";
+import { listen } from "#test/support/capabilities/images/board/test-registry.ts";
+import { proxyPassword, TestProxy } from "#test/support/test-proxy.ts";
 import { HttpsExtensionTransport } from "../host/clients/extension-transport.ts";
 import { chooseProxy, exemptFromProxy, ownProxies, proxyEnvironment, setProxy } from "../host/proxy-environment.ts";
 import { download, downloadFailure } from "./download.ts";

@@ -1,7 +1,7 @@
 /** Sends HTTP requests through a proxy, with the agents of Node, and explains its failures. */
 import { Agent as PlainAgent } from "node:http";
 import { type AgentOptions, Agent as SecureAgent } from "node:https";
-import { mostSpecificError } from "../../lib/errors.ts";
+import { mostSpecificError } from "#lib/errors.ts";
 import { chooseProxy, isUsableProxy, ownProxies } from "../host/proxy-environment.ts";
 
 /** The time that a proxy has to open a tunnel. Node ends no request before that, not even an aborted one. */

@@ -3,8 +3,8 @@
  * for each packet instead, and leaves a buffer for each to the garbage collector.
  */
 import { connect, type TcpNetConnectOpts } from "node:net";
-import { trickleBytes } from "../../agent/ports/images.ts";
-import { delay, startDeadline } from "../../lib/clock.ts";
+import { trickleBytes } from "#agent/ports/images.ts";
+import { delay, startDeadline } from "#lib/clock.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { type Exchange, timeoutError, toFetchError } from "./http-exchange.ts";
 

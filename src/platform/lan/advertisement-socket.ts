@@ -3,10 +3,10 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { z } from "zod";
-import { lanAdvertisementPort } from "../../api/services/kept-ports.ts";
-import { messageOf, OperationalError } from "../../lib/errors.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
-import type { Advertisement, Advertisements } from "../../network/lan-addresses/ports.ts";
+import { lanAdvertisementPort } from "#api/services/kept-ports.ts";
+import { messageOf, OperationalError } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { Advertisement, Advertisements } from "#network/lan-addresses/ports.ts";
 
 const termMax = 2 ** 31;
 

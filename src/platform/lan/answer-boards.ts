@@ -1,8 +1,8 @@
 /** Announces a voter on the LAN when it starts, and answers boards of its fleet that ask there. */
-import { type Clock, delay } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Random } from "../../lib/random.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Random } from "#lib/random.ts";
 import type { Lan, OpenLan } from "./lan-socket.ts";
 import { encodeAnswer, readPacket } from "./voter-records.ts";
 

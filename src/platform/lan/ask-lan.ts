@@ -1,5 +1,5 @@
 /** Asks once on the LAN for voters, for commands that end afterwards. */
-import { type Clock, delay } from "../../lib/clock.ts";
+import { type Clock, delay } from "#lib/clock.ts";
 import type { OpenLan } from "./lan-socket.ts";
 import { encodeQuestion, readPacket } from "./voter-records.ts";
 

@@ -2,7 +2,7 @@
  * Bounds the multicasts that a board sends unasked on one LAN, however many names there are and however often they change.
  * A claim costs five packets, so claims begin one by one, and the groups of names take turns.
  */
-import type { Clock } from "../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 
 const beginEveryMs = 125;
 /** A group may begin this many claims without a rest, and earns another with each `creditEveryMs`. */

@@ -2,8 +2,8 @@
  * One board's claim to one host name on one LAN. All boards of a fleet hold the name together: each waits for its turn,
  * and answers only if no other has. The claim yields to every other device, also to one that comes later.
  */
-import type { Clock } from "../../lib/clock.ts";
-import type { Random } from "../../lib/random.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Random } from "#lib/random.ts";
 import type { ClaimPace } from "./claim-pace.ts";
 import {
   encodeGoodbye,

@@ -1,8 +1,8 @@
 /** Boards, clients and other devices on a LAN without sockets, under virtual time. */
 import { type DecodedPacket, decode, encode, type Packet, type Question } from "dns-packet";
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { seededRandom } from "../../lib/random.ts";
+import { seededRandom } from "#lib/random.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { HostResponder } from "./host-responder.ts";
 import type { HearPacket, Peer } from "./lan-socket.ts";
 

@@ -1,5 +1,5 @@
 /** Answers for host names on one LAN by multicast DNS. */
-import { includesAddress, type Prefix } from "../../lib/ipv4.ts";
+import { includesAddress, type Prefix } from "#lib/ipv4.ts";
 import { ClaimPace } from "./claim-pace.ts";
 import { type ClaimContext, type ClaimState, HostClaim } from "./host-claim.ts";
 import { type Host, readHostPacket } from "./host-records.ts";

@@ -1,7 +1,7 @@
 /** A multicast DNS socket on the LAN of one of the board's addresses, shared with other programs. */
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
-import { hasErrorCode, messageOf, OperationalError } from "../../lib/errors.ts";
+import { hasErrorCode, messageOf, OperationalError } from "#lib/errors.ts";
 
 /** The mDNS group. Routers do not forward it; switches (RFC 4541 §2.1.2) and common firewalls let it pass. */
 const group = "224.0.0.251";

@@ -1,8 +1,8 @@
 /** Boards and voters on a LAN without sockets, under virtual time. */
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { answerBoards } from "./answer-boards.ts";
 import type { HearPacket, OpenLan } from "./lan-socket.ts";
 import { seekVoters } from "./seek-voters.ts";

@@ -2,11 +2,11 @@
  * Searches the LAN for voters when a board reaches none. An answer is only a hint: the voter there must prove its
  * identity with its certificate, as at any other address.
  */
-import { type BackoffLimits, backoffMs } from "../../lib/backoff.ts";
-import { type Clock, delay, msUntilNextInterval, pulseMs } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Random } from "../../lib/random.ts";
+import { type BackoffLimits, backoffMs } from "#lib/backoff.ts";
+import { type Clock, delay, msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Random } from "#lib/random.ts";
 import type { Lan, OpenLan } from "./lan-socket.ts";
 import { encodeQuestion, readPacket } from "./voter-records.ts";
 

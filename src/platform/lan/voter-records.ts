@@ -4,7 +4,7 @@
  */
 import { createHash, X509Certificate } from "node:crypto";
 import { type Answer, AUTHORITATIVE_ANSWER, type DecodedPacket, decode, encode } from "dns-packet";
-import { isPrivate, parseAddress } from "../../lib/ipv4.ts";
+import { isPrivate, parseAddress } from "#lib/ipv4.ts";
 
 const serviceType = "_bramble._tcp.local";
 /** The TTL in seconds that RFC 6762 §10 recommends for address records. */

@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Level } from "level";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
-import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
 import { boardCipher } from "./board-cipher.ts";
 import { LevelSliceStore } from "./level-slice-store.ts";
 

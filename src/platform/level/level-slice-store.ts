@@ -6,11 +6,11 @@
  */
 import { rm } from "node:fs/promises";
 import type { Level } from "level";
-import type { SliceStore } from "../../agent/ports/slice-store.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
-import type { FleetChange } from "../../protocol/fleet-part.ts";
+import type { SliceStore } from "#agent/ports/slice-store.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import type { FleetChange } from "#protocol/fleet-part.ts";
 import { compactRange, isDamaged, leastOpenFiles, openLevel, repairLevel } from "./open-level.ts";
 import type { SecretCipher, SlicePart } from "./slice-record.ts";
 import { decodeRecord, describeDamaged, encodeRecord, isPodProgress, recordKey, recordRange } from "./slice-record.ts";

@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { describeStateBackend } from "../../../test/support/store/state-backend-conformance.ts";
+import { describeStateBackend } from "#test/support/store/state-backend-conformance.ts";
 import { LevelStateBackend } from "./level-state-backend.ts";
 
 describeStateBackend("LevelDB", async () => {

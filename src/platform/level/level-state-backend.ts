@@ -1,8 +1,8 @@
 /** A voter's state in LevelDB, written synchronously and with little memory. */
 import type { Level } from "level";
-import { messageOf } from "../../lib/errors.ts";
-import { damagedStateError } from "../../store/layout.ts";
-import type { BackendEntry, BackendOperation, BackendRange, StateBackend } from "../../store/state-backend.ts";
+import { messageOf } from "#lib/errors.ts";
+import { damagedStateError } from "#store/layout.ts";
+import type { BackendEntry, BackendOperation, BackendRange, StateBackend } from "#store/state-backend.ts";
 import { compactRange, isDamaged, leastOpenFiles, openLevel } from "./open-level.ts";
 
 /** Sorts after every key. */

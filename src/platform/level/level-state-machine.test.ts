@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { describe, it } from "vitest";
-import { modelProperty } from "../../../test/support/store/state-machine-model.ts";
+import { modelProperty } from "#test/support/store/state-machine-model.ts";
 import { LevelStateBackend } from "./level-state-backend.ts";
 
 describe("StateMachine over LevelDB", () => {

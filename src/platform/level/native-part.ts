@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import { chmodSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { embeddedFile, isSingleExecutable } from "../host/embedded-files.ts";
 
 const fileName = "classic-level.node";

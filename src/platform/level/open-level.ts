@@ -1,8 +1,8 @@
 /** Opens a LevelDB database, and distinguishes the reasons why it may not open. */
 import { dirname } from "node:path";
 import { Level } from "level";
-import { assert } from "../../lib/assert.ts";
-import { messageOf, TerminalError } from "../../lib/errors.ts";
+import { assert } from "#lib/assert.ts";
+import { messageOf, TerminalError } from "#lib/errors.ts";
 import { loadNativeAddon } from "./native-part.ts";
 
 /** The smallest `maxOpenFiles` that LevelDB accepts. */

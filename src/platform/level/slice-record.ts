@@ -1,8 +1,8 @@
 /** The disk format of a slice object: a checksum over its key and text, a space, and its JSON. */
 import { crc32 } from "node:zlib";
 import { z } from "zod";
-import { sameJson } from "../../lib/same-json.ts";
-import { apiObject, type SliceObject, sliceKey } from "../../protocol/board-link.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { apiObject, type SliceObject, sliceKey } from "#protocol/board-link.ts";
 
 /** The three separately read parts of one database: the board's slice, the fleet part, and the board's own data. */
 export type SlicePart = "object" | "fleet" | "kept";

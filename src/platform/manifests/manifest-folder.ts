@@ -1,8 +1,8 @@
 /** A folder with manifests of static pods. */
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { Manifest, ManifestSource } from "../../agent/ports/manifests.ts";
-import { hasErrorCode, messageOf } from "../../lib/errors.ts";
+import type { Manifest, ManifestSource } from "#agent/ports/manifests.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
 
 const intervalMs = 5_000;
 const bytesMax = 1024 * 1024;

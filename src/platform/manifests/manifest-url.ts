@@ -1,7 +1,7 @@
 /** A manifest of static pods on a web server. */
 
 import type { IncomingHttpHeaders } from "node:http";
-import type { Manifest, ManifestSource } from "../../agent/ports/manifests.ts";
+import type { Manifest, ManifestSource } from "#agent/ports/manifests.ts";
 
 /** The polling interval, the same as the kubelet's. */
 const intervalMs = 20_000;

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { VoterId } from "../../replication/ports.ts";
+import type { VoterId } from "#replication/ports.ts";
 import { admitConnection, authorizePublish, boardWill, maySubscribe, type Peer } from "./access.ts";
 import { parseTopic } from "./topics.ts";
 

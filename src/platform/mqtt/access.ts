@@ -1,6 +1,6 @@
 /** Access control of a control broker, based on the client's certificate and never on a message's text. */
-import { telemetryTopic } from "../../protocol/telemetry/topics.ts";
-import type { VoterId } from "../../replication/ports.ts";
+import { telemetryTopic } from "#protocol/telemetry/topics.ts";
+import type { VoterId } from "#replication/ports.ts";
 import type { PeerIdentity } from "../pki/peer-identity.ts";
 import { type ControlTopic, downFilter, parseTopic } from "./topics.ts";
 

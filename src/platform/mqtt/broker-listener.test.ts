@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { afterEach, expect, it, vi } from "vitest";
-import { TestFleet } from "../../../test/support/platform/mqtt/test-fleet.ts";
-import { silentLogger } from "../../lib/logger.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 import { BrokerListener, startListening } from "./broker-listener.ts";
 
 const servers = [createServer(), createServer()] as const;

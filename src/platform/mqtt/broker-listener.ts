@@ -2,8 +2,8 @@
 import { type AddressInfo, createServer as createNetServer, type Server as NetServer, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { createServer, type SecureVersion, type Server, type TLSSocket } from "node:tls";
-import { messageOf, UsageError } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
 import { requireUsable, serverTlsOptions, type TlsCredentials } from "./tls-credentials.ts";
 
 /** Thrown when the board does not currently have the listen address. The address may return, or may have changed. */

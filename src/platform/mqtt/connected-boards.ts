@@ -1,6 +1,6 @@
 /** The boards that are connected to this broker. Each has one connection; a newer one replaces it. */
 import type { Client } from "aedes";
-import type { Logger } from "../../lib/logger.ts";
+import type { Logger } from "#lib/logger.ts";
 import { unsentBytesMax } from "./link-limits.ts";
 import { encodePublishPacket } from "./publish-packet.ts";
 import { nodeTopic, streamKind } from "./topics.ts";

@@ -7,11 +7,11 @@
 import "./packet-numbers.ts";
 import type { TLSSocket } from "node:tls";
 import { Aedes, type AedesOptions, type Client } from "aedes";
-import type { Clock } from "../../lib/clock.ts";
-import { fleetDate } from "../../lib/dates.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { VoterChannel, VoterId } from "../../replication/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { VoterChannel, VoterId } from "#replication/ports.ts";
 import { identityOf, type PeerIdentity } from "../pki/peer-identity.ts";
 import { admitConnection, authorizePublish, type LastWill, maySubscribe, type Peer } from "./access.ts";
 import { BrokerListener } from "./broker-listener.ts";

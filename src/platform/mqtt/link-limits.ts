@@ -1,5 +1,5 @@
 /** Timeouts and size limits of all control links, in one place because they depend on one another. */
-import type { BackoffLimits } from "../../lib/backoff.ts";
+import type { BackoffLimits } from "#lib/backoff.ts";
 
 /**
  * The keep-alive interval. A connection that is silent for one and a half intervals is closed (MQTT 3.1.1 §3.1.2.10),

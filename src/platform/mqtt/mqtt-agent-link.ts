@@ -1,11 +1,11 @@
 /** A board's connection to its home voter, on that voter's own broker. */
 
 import { TLSSocket } from "node:tls";
-import type { LinkWay } from "../../api/link-way.ts";
-import { formatEndpoint, parseEndpoint } from "../../lib/endpoint.ts";
-import { type AgentLink, type DownKind, downKinds, type UpKind } from "../../protocol/board-link.ts";
-import type { HomeStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
-import type { HomeTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
+import type { LinkWay } from "#api/link-way.ts";
+import { formatEndpoint, parseEndpoint } from "#lib/endpoint.ts";
+import { type AgentLink, type DownKind, downKinds, type UpKind } from "#protocol/board-link.ts";
+import type { HomeStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
+import type { HomeTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
 import type { HomeVoter } from "../board/board-part.ts";
 import { identityOf } from "../pki/peer-identity.ts";
 import { boardClientId, boardWill } from "./access.ts";

@@ -1,6 +1,6 @@
-import { type BoardLinks, type DownKind, type UpKind, upKinds } from "../../protocol/board-link.ts";
-import type { BoardStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
-import type { BoardTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
+import { type BoardLinks, type DownKind, type UpKind, upKinds } from "#protocol/board-link.ts";
+import type { BoardStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
+import type { BoardTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
 import type { ControlBroker } from "./control-broker.ts";
 import { packPayload, unpackPayload } from "./packed-payload.ts";
 import { streamKind, telemetryKind } from "./topics.ts";

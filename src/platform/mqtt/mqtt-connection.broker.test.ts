@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from "vitest";
-import { Door } from "../../../test/support/platform/mqtt/door.ts";
-import { address, TestFleet } from "../../../test/support/platform/mqtt/test-fleet.ts";
+import { Door } from "#test/support/platform/mqtt/door.ts";
+import { address, TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { MqttConnection } from "./mqtt-connection.ts";
 

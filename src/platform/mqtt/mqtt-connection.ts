@@ -5,12 +5,12 @@
 import type { Socket } from "node:net";
 import { type ConnectionOptions, checkServerIdentity, connect as connectTls, type TLSSocket } from "node:tls";
 import { MqttClient } from "mqtt";
-import type { LinkWay } from "../../api/link-way.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { fleetDate } from "../../lib/dates.ts";
-import { type Endpoint, formatEndpoint } from "../../lib/endpoint.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { linkProtocol } from "../../protocol/board-link.ts";
+import type { LinkWay } from "#api/link-way.ts";
+import type { Clock } from "#lib/clock.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { type Endpoint, formatEndpoint } from "#lib/endpoint.ts";
+import { messageOf } from "#lib/errors.ts";
+import { linkProtocol } from "#protocol/board-link.ts";
 import { isAcknowledged } from "../host/network/resent-packets.ts";
 import { serverNameOption } from "../host/network/server-name-option.ts";
 import { systemClock } from "../host/system-clock.ts";

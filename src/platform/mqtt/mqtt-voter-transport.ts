@@ -1,8 +1,8 @@
 /** Messages between voters: each voter receives on its own broker and publishes on the others'. */
 import type { Socket } from "node:net";
-import { delay } from "../../lib/clock.ts";
-import { formatEndpoint, parseEndpoint } from "../../lib/endpoint.ts";
-import type { Member, VoterChannel, VoterId, VoterTransport } from "../../replication/ports.ts";
+import { delay } from "#lib/clock.ts";
+import { formatEndpoint, parseEndpoint } from "#lib/endpoint.ts";
+import type { Member, VoterChannel, VoterId, VoterTransport } from "#replication/ports.ts";
 import { isAcknowledged } from "../host/network/resent-packets.ts";
 import type { PeerIdentity } from "../pki/peer-identity.ts";
 import { voterClientId } from "./access.ts";

@@ -3,8 +3,8 @@
  * once the voter has sent it a compressed message. Each message stands alone, because any one may be lost.
  */
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { memoize } from "../../lib/memoize.ts";
-import type { DownKind, UpKind } from "../../protocol/board-link.ts";
+import { memoize } from "#lib/memoize.ts";
+import type { DownKind, UpKind } from "#protocol/board-link.ts";
 import { telemetryKind } from "./topics.ts";
 
 type SentKind = UpKind | typeof telemetryKind;

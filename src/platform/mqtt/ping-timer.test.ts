@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { createPingTimer } from "./ping-timer.ts";
 
 it("lets the pings of all connections fall together after their first", () => {

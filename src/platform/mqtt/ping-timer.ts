@@ -2,7 +2,7 @@
  * The ping timer for one mqtt.js connection. After the first ping, pings are aligned with those of the board's other
  * connections and its other periodic work (`msUntilNextInterval`).
  */
-import { type Clock, msUntilNextInterval } from "../../lib/clock.ts";
+import { type Clock, msUntilNextInterval } from "#lib/clock.ts";
 
 export interface PingTimer {
   /** Calls `action` every `everyMs`. mqtt.js clears the previous action first. */

@@ -1,7 +1,7 @@
 /** Checks who answers at a port of a voter, without opening a session there. */
 import { connect } from "node:tls";
-import type { Endpoint } from "../../lib/endpoint.ts";
-import type { VoterId } from "../../replication/ports.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
+import type { VoterId } from "#replication/ports.ts";
 import { identityOf } from "../pki/peer-identity.ts";
 import { connectTimeoutMs, connectTimeoutMsMax } from "./link-limits.ts";
 import { type ConnectionTarget, tunnelTo, wayOptions } from "./mqtt-connection.ts";

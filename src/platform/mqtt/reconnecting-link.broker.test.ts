@@ -1,10 +1,10 @@
 import { afterEach, expect, it } from "vitest";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { Door } from "../../../test/support/platform/mqtt/door.ts";
-import { address, TestFleet } from "../../../test/support/platform/mqtt/test-fleet.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { silentLogger } from "../../lib/logger.ts";
-import { seededRandom } from "../../lib/random.ts";
+import type { Clock } from "#lib/clock.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { Door } from "#test/support/platform/mqtt/door.ts";
+import { address, TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { connectTimeoutMs, voterBackoff } from "./link-limits.ts";
 import { ReconnectingLink } from "./reconnecting-link.ts";

@@ -1,11 +1,11 @@
 /** A connection that is made again whenever it is lost, to the first of its targets that answers. */
 import type { Socket } from "node:net";
 import { isDeepStrictEqual } from "node:util";
-import { type BackoffLimits, backoffMs, doublingMs } from "../../lib/backoff.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { formatEndpoint } from "../../lib/endpoint.ts";
-import type { Logger } from "../../lib/logger.ts";
-import type { Random } from "../../lib/random.ts";
+import { type BackoffLimits, backoffMs, doublingMs } from "#lib/backoff.ts";
+import type { Clock } from "#lib/clock.ts";
+import { formatEndpoint } from "#lib/endpoint.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Random } from "#lib/random.ts";
 import { connectTimeoutMs, connectTimeoutMsMax, stableAfterMs } from "./link-limits.ts";
 import { type ConnectionTarget, MqttConnection } from "./mqtt-connection.ts";
 import type { TlsCredentials } from "./tls-credentials.ts";

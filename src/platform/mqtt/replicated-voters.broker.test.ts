@@ -1,12 +1,12 @@
 /** Whole voters under the faults of their links (checklist of faults, 38 to 42). */
 import { connectAsync } from "mqtt";
 import { afterEach, describe, expect, it } from "vitest";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { Door } from "../../../test/support/platform/mqtt/door.ts";
-import { EmbeddedRig, SharedRig } from "../../../test/support/platform/mqtt/links-rigs.ts";
-import { type FleetVoter, ReplicatedFleet } from "../../../test/support/platform/mqtt/replicated-fleet.ts";
-import { address } from "../../../test/support/platform/mqtt/test-fleet.ts";
-import type { Member } from "../../replication/ports.ts";
+import type { Member } from "#replication/ports.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { Door } from "#test/support/platform/mqtt/door.ts";
+import { EmbeddedRig, SharedRig } from "#test/support/platform/mqtt/links-rigs.ts";
+import { type FleetVoter, ReplicatedFleet } from "#test/support/platform/mqtt/replicated-fleet.ts";
+import { address } from "#test/support/platform/mqtt/test-fleet.ts";
 import { voterClientId } from "./access.ts";
 
 const closers: (() => unknown)[] = [];

@@ -1,5 +1,5 @@
 /** Builds and parses the topics of a fleet's control brokers. */
-import type { VoterChannel } from "../../replication/ports.ts";
+import type { VoterChannel } from "#replication/ports.ts";
 
 export type ControlTopic =
   /** Between voters, on the receiver's own broker. */

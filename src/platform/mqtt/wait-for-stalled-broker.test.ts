@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
 import { MqttClient } from "mqtt";
 import { expect, it, onTestFinished } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { createPingTimer } from "./ping-timer.ts";
 import { waitForStalledBroker } from "./wait-for-stalled-broker.ts";
 

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
-import type { Clock } from "../../lib/clock.ts";
-import { SilentPeers } from "../../lib/silent-peers.ts";
+import type { Clock } from "#lib/clock.ts";
+import { SilentPeers } from "#lib/silent-peers.ts";
 import { countRetransmissions } from "../host/network/resent-packets.ts";
 import type { ControlBroker } from "./control-broker.ts";
 import { keepAliveSeconds } from "./link-limits.ts";

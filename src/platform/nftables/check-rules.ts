@@ -1,4 +1,4 @@
-import type { CheckRules } from "../../network/kernel-support/ports.ts";
+import type { CheckRules } from "#network/kernel-support/ports.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 
 /** Returns a function that tests rules with `nft --check`: the kernel validates them, but does not apply them. */

@@ -1,8 +1,8 @@
 /** Ends tracked connections with `conntrack`, which nftables itself cannot do. */
-import { UsageError } from "../../lib/errors.ts";
-import { includesAddress, parsePrefix } from "../../lib/ipv4.ts";
-import { fixedAddressMark, serviceMark } from "../../network/services/connection-mark.ts";
-import type { Connections, StaleFlow } from "../../network/services/ports.ts";
+import { UsageError } from "#lib/errors.ts";
+import { includesAddress, parsePrefix } from "#lib/ipv4.ts";
+import { fixedAddressMark, serviceMark } from "#network/services/connection-mark.ts";
+import type { Connections, StaleFlow } from "#network/services/ports.ts";
 import { createLinkCommands } from "../host/network/link-commands.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 

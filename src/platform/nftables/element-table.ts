@@ -1,6 +1,6 @@
 /** An nftables table of maps and sets: changes are applied as one atomic text, listings are read as JSON. */
-import { type ElementTable, TableMismatch } from "../../network/element-table/ports.ts";
-import { renderChange } from "../../network/element-table/render-change.ts";
+import { type ElementTable, TableMismatch } from "#network/element-table/ports.ts";
+import { renderChange } from "#network/element-table/render-change.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 import { parseElements } from "./parse-elements.ts";
 import { runIfTableExists } from "./unless-absent.ts";

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from "vitest";
-import { startBareBoard } from "../../../test/support/platform/host/bare-board.ts";
+import { startBareBoard } from "#test/support/platform/host/bare-board.ts";
 import { createFlows } from "./flows.ts";
 
 it("flows of all protocols are listed and cut, also of those that conntrack has no name for", async () => {

@@ -1,6 +1,6 @@
 /** Lists and ends single connections with `conntrack`. */
 
-import type { Flow, Flows } from "../../network/policies/ports.ts";
+import type { Flow, Flows } from "#network/policies/ports.ts";
 import { createLinkCommands } from "../host/network/link-commands.ts";
 import type { RunCommand } from "../host/run-command.ts";
 import { conntrackCommand } from "./connections.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { jsonAs } from "../../lib/parse-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 const listingSchema = z.object({ nftables: z.array(z.record(z.string(), z.unknown()).catch({})) });
 

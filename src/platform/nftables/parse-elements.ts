@@ -1,6 +1,6 @@
 /** Parses the elements of maps and sets in `nft -j list`, into the form in which they were added. */
 import { z } from "zod";
-import type { Elements } from "../../network/element-table/ports.ts";
+import type { Elements } from "#network/element-table/ports.ts";
 import { listedObjects } from "./listed-objects.ts";
 
 const nameSchema = z.object({ name: z.string() });

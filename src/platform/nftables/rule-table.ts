@@ -1,6 +1,6 @@
-import { RulesRefused } from "../../network/kernel-support/ports.ts";
-import { describeRefusal, type Refusal, tryRules } from "../../network/kernel-support/try-rules.ts";
-import { type RuleTable, tableName } from "../../network/ports.ts";
+import { RulesRefused } from "#network/kernel-support/ports.ts";
+import { describeRefusal, type Refusal, tryRules } from "#network/kernel-support/try-rules.ts";
+import { type RuleTable, tableName } from "#network/ports.ts";
 import type { RunCommand } from "../host/run-command.ts";
 import { createCheckRules } from "./check-rules.ts";
 import { runIfTableExists } from "./unless-absent.ts";

@@ -1,6 +1,6 @@
 import { afterAll } from "vitest";
-import { serviceTableConformance } from "../../../test/support/network/services/service-table-conformance.ts";
-import { type BareBoard, startBareBoard } from "../../../test/support/platform/host/bare-board.ts";
+import { serviceTableConformance } from "#test/support/network/services/service-table-conformance.ts";
+import { type BareBoard, startBareBoard } from "#test/support/platform/host/bare-board.ts";
 import { createServiceTable } from "./service-table.ts";
 
 const boards: BareBoard[] = [];

@@ -1,8 +1,8 @@
 /** The nftables table of Services. For session affinity, the kernel itself adds each client's endpoint to a map. */
 import { z } from "zod";
-import { messageOf } from "../../lib/errors.ts";
-import type { GoneEndpoint, ServiceTable } from "../../network/services/ports.ts";
-import { isServiceChain, isServiceMap, serviceTableName } from "../../network/services/table-shape.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { GoneEndpoint, ServiceTable } from "#network/services/ports.ts";
+import { isServiceChain, isServiceMap, serviceTableName } from "#network/services/table-shape.ts";
 import type { RunCommand } from "../host/run-command.ts";
 import { nftVersion } from "./check-rules.ts";
 import { createElementTable } from "./element-table.ts";

@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { connect } from "node:tls";
-import type { LinkWay } from "../../api/link-way.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import type { LinkWay } from "#api/link-way.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { describeInspection, findProxyWay, openTunnel } from "../host/network/proxy-tunnel.ts";
 import { serverNameOption } from "../host/network/server-name-option.ts";
 import { derSha256 } from "./fingerprint.ts";

@@ -1,7 +1,7 @@
 /** The names in certificates that the fleet's CA signs. Names that a request asks for are ignored. */
-import { frontProxyName } from "../../api/rules/extension-authentication.ts";
-import { parseAddress } from "../../lib/ipv4.ts";
-import type { VoterId } from "../../replication/ports.ts";
+import { frontProxyName } from "#api/rules/extension-authentication.ts";
+import { parseAddress } from "#lib/ipv4.ts";
+import type { VoterId } from "#replication/ports.ts";
 
 export const nodesGroup = "system:nodes";
 export const votersGroup = "bramble:voters";

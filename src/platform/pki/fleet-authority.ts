@@ -1,10 +1,10 @@
 /** The fleet's certificate authority, created by `bramble init`. Only it certifies boards. */
 
 import { createPrivateKey, type KeyObject, randomBytes, type webcrypto, X509Certificate } from "node:crypto";
-import { defaultServiceRange } from "../../api/services/service-range.ts";
-import { TerminalError } from "../../lib/errors.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
-import { memoizeByText } from "../../lib/memoize-by-text.ts";
+import { defaultServiceRange } from "#api/services/service-range.ts";
+import { TerminalError } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
 import { exportKeyPem } from "./board-key.ts";
 import {
   type AlternativeName,

@@ -1,5 +1,5 @@
 /** Reads the identity of a TLS peer from its certificate, which the fleet's CA has signed. */
-import type { VoterId } from "../../replication/ports.ts";
+import type { VoterId } from "#replication/ports.ts";
 import { nodeOfUser, nodesGroup, votersGroup } from "./certificate-names.ts";
 
 /** The name fields of Node's `tls.PeerCertificate`. The object is empty if the peer sent no certificate. */

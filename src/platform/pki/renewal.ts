@@ -1,6 +1,6 @@
 /** Decides when a board renews its certificate. */
-import { fnv1a } from "../../lib/fnv.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
+import { fnv1a } from "#lib/fnv.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 
 const dayMs = 24 * 60 * 60 * 1000;
 /** Renewal starts early, because a board may be offline for months. */

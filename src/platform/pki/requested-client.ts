@@ -1,6 +1,6 @@
 /** Parses the certificate request of a person or a program, and refuses names that are reserved for the fleet. */
 import type { webcrypto } from "node:crypto";
-import { TerminalError } from "../../lib/errors.ts";
+import { TerminalError } from "#lib/errors.ts";
 import { isFleetSubject, type Subject } from "./certificate-names.ts";
 import type { X509 } from "./x509.ts";
 

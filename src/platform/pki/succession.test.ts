@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { beforeAll, expect, it } from "vitest";
-import type { Succession } from "../../protocol/rekey-exchange.ts";
+import type { Succession } from "#protocol/rekey-exchange.ts";
 import { type AuthorityPems, createFleetAuthority } from "./fleet-authority.ts";
 import { extendSuccession, formerAuthorities, verifiedRekey } from "./succession.ts";
 

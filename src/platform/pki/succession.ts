@@ -1,6 +1,6 @@
 /** The chain of a fleet's CAs, in which each one has signed the rekey that replaced it. */
 import { sign, verify, X509Certificate } from "node:crypto";
-import { parseRekey, type Rekey, type Succession } from "../../protocol/rekey-exchange.ts";
+import { parseRekey, type Rekey, type Succession } from "#protocol/rekey-exchange.ts";
 import type { AuthorityPems } from "./fleet-authority.ts";
 
 /** Appends a CA replacement (rekey) to the chain, signed by the old CA. `succession` is undefined the first time. */

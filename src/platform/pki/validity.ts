@@ -1,7 +1,7 @@
 /** The validity periods of the fleet's certificates, for boards whose clocks may be wrong. */
 
-import { clockFloorMs } from "../../lib/fleet-clock.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
+import { clockFloorMs } from "#lib/fleet-clock.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 
 export interface Validity {
   readonly notBefore: Date;

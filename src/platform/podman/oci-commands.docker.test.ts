@@ -3,12 +3,12 @@ import { mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from "node:fs
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { plainContainer } from "../../../test/support/agent/plain-container.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { importBusybox } from "../../../test/support/private-docker.ts";
-import { type PrivatePodman, startPrivatePodman } from "../../../test/support/private-engine.ts";
-import { type Runtime, type RuntimeContainerSpec, RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
+import { type Runtime, type RuntimeContainerSpec, RuntimeUnavailableError } from "#agent/ports/runtime.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { plainContainer } from "#test/support/agent/plain-container.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { importBusybox } from "#test/support/private-docker.ts";
+import { type PrivatePodman, startPrivatePodman } from "#test/support/private-engine.ts";
 import { dockerRuntime } from "../docker/docker-runtime.ts";
 import { OciCommands } from "./oci-commands.ts";
 import { findOciContainer } from "./oci-container.ts";

@@ -4,10 +4,10 @@
  */
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
-import { type Runtime, RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
-import { engines } from "../../lib/engines.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import { untilAborted } from "../../lib/until-aborted.ts";
+import { type Runtime, RuntimeUnavailableError } from "#agent/ports/runtime.ts";
+import { engines } from "#lib/engines.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import { unusableProgram } from "../docker/docker-container.ts";
 import { isFrozen } from "./container-freezer.ts";
 import { findOciContainer, hasPlainRuntime, type OciContainer } from "./oci-container.ts";

@@ -3,8 +3,8 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { z } from "zod";
-import type { ExecSettings } from "../../agent/ports/runtime.ts";
-import { hasErrorCode, messageOf } from "../../lib/errors.ts";
+import type { ExecSettings } from "#agent/ports/runtime.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
 import { readKernelFile } from "../host/measurements/kernel-text.ts";
 import type { OciContainer } from "./oci-container.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { plainContainer } from "../../../test/support/agent/plain-container.ts";
-import type { RuntimeContainerSpec } from "../../agent/ports/runtime.ts";
-import { kernelDate } from "../../lib/dates.ts";
+import type { RuntimeContainerSpec } from "#agent/ports/runtime.ts";
+import { kernelDate } from "#lib/dates.ts";
+import { plainContainer } from "#test/support/agent/plain-container.ts";
 import { parsePodmanContainer, toSpecGenerator } from "./podman-container.ts";
 
 const at = (second: number) => `2026-01-01T00:00:0${second}Z`;

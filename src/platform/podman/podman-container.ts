@@ -6,8 +6,8 @@
 import { constants } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { z } from "zod";
-import type { RuntimeContainer, RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../../agent/ports/runtime.ts";
-import { type KernelDate, kernelDate, laterOf } from "../../lib/dates.ts";
+import type { RuntimeContainer, RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "#agent/ports/runtime.ts";
+import { type KernelDate, kernelDate, laterOf } from "#lib/dates.ts";
 import {
   containerSysctls,
   type EngineAbilities,

@@ -2,7 +2,7 @@ import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assert, expect, it, onTestFinished } from "vitest";
-import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
+import { RuntimeUnavailableError } from "#agent/ports/runtime.ts";
 import { PodmanEventLog } from "./podman-event-log.ts";
 
 const Attributes = { note: "x".repeat(5_000) };

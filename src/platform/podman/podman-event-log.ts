@@ -4,8 +4,8 @@
  */
 import { closeSync, type FSWatcher, fstatSync, openSync, readSync, statSync, watch } from "node:fs";
 import { z } from "zod";
-import { type ContainerChange, RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
+import { type ContainerChange, RuntimeUnavailableError } from "#agent/ports/runtime.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 /** The events after which a container's state is different. */
 export const changingEvents = ["start", "died", "remove", "pause", "unpause"] as const;

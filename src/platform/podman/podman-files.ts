@@ -1,6 +1,6 @@
 /** The configuration files of the Podman service for a board's pods. See `docs/decisions/podman.md`. */
 import { dirname, join } from "node:path";
-import { engines, podmanSettingsPath } from "../../lib/engines.ts";
+import { engines, podmanSettingsPath } from "#lib/engines.ts";
 import { onDemandScript } from "./on-demand-script.ts";
 
 /** Marks a container whose standard input stays open when a client disconnects. */

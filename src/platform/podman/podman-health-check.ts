@@ -6,8 +6,8 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type Dockerode from "dockerode";
 import { z } from "zod";
-import type { ImageHealthCheck } from "../../agent/ports/runtime.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
+import type { ImageHealthCheck } from "#agent/ports/runtime.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { callEngine } from "../docker/docker-errors.ts";
 import { parseHealthCheck } from "../docker/image-health-check.ts";
 

@@ -3,7 +3,7 @@
  * image that was built or loaded without one, and finds a short name in any registry.
  */
 import type Dockerode from "dockerode";
-import { digestPattern, fullImageName, shortImageName } from "../../api/rules/images/image-name.ts";
+import { digestPattern, fullImageName, shortImageName } from "#api/rules/images/image-name.ts";
 import { dial } from "../docker/dial.ts";
 import { callIgnoringStatuses } from "../docker/docker-errors.ts";
 

@@ -5,9 +5,9 @@
 
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
-import { readLog } from "../../agent/logs/log-file.ts";
-import type { RuntimeLogOptions } from "../../agent/ports/runtime.ts";
-import { ignoreMissing } from "../../lib/errors.ts";
+import { readLog } from "#agent/logs/log-file.ts";
+import type { RuntimeLogOptions } from "#agent/ports/runtime.ts";
+import { ignoreMissing } from "#lib/errors.ts";
 import { RotationWatch } from "../docker/rotation-watch.ts";
 import { previousLogFile } from "./log-rotation.ts";
 

@@ -4,17 +4,17 @@ import { appendFile, mkdtemp, readdir, readlink, realpath, rm, stat, writeFile }
 import { tmpdir } from "node:os";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { plainContainer } from "../../../test/support/agent/plain-container.ts";
-import { eventually } from "../../../test/support/lib/eventually.ts";
-import { containerIds, importBusybox } from "../../../test/support/private-docker.ts";
-import { type PrivatePodman, startPrivatePodman } from "../../../test/support/private-engine.ts";
 import {
   type ContainerChange,
   type Runtime,
   type RuntimeContainerSpec,
   RuntimeUnavailableError,
-} from "../../agent/ports/runtime.ts";
-import { withDiskRemedy } from "../../lib/disk-faults.ts";
+} from "#agent/ports/runtime.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import { plainContainer } from "#test/support/agent/plain-container.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { containerIds, importBusybox } from "#test/support/private-docker.ts";
+import { type PrivatePodman, startPrivatePodman } from "#test/support/private-engine.ts";
 import { runCommand } from "../host/run-command.ts";
 import { BareSandboxes } from "./bare-sandboxes.ts";
 import { eventLogLink } from "./podman-files.ts";

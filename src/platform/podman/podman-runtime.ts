@@ -6,7 +6,7 @@ import { hostname, tmpdir, uptime } from "node:os";
 import { dirname, join } from "node:path";
 import type Dockerode from "dockerode";
 import { z } from "zod";
-import type { DiskUse } from "../../agent/ports/machine.ts";
+import type { DiskUse } from "#agent/ports/machine.ts";
 import {
   type ContainerChange,
   InvalidImageNameError,
@@ -14,11 +14,11 @@ import {
   type RuntimeContainer,
   type RuntimeContainerSpec,
   RuntimeUnavailableError,
-} from "../../agent/ports/runtime.ts";
-import { digestPattern, fullImageName, isImageName } from "../../api/rules/images/image-name.ts";
-import { kernelDate } from "../../lib/dates.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
+} from "#agent/ports/runtime.ts";
+import { digestPattern, fullImageName, isImageName } from "#api/rules/images/image-name.ts";
+import { kernelDate } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Fault } from "#lib/parts/fault.ts";
 import { readAsideLog, setLogAside } from "../docker/aside-log.ts";
 import { dial } from "../docker/dial.ts";
 import { callEngine, callIgnoringStatuses, httpStatusOf } from "../docker/docker-errors.ts";

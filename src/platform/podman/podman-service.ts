@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { chmod, mkdir, readFile, rm, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { engines, podmanSettingsPath } from "../../lib/engines.ts";
+import { engines, podmanSettingsPath } from "#lib/engines.ts";
 import type { RunCommand } from "../host/run-command.ts";
 import { syncDirectory, writeDurably } from "../host/write-durably.ts";
 import { podmanFiles, podmanScratch, podmanSettings } from "./podman-files.ts";

@@ -1,5 +1,5 @@
 /** Answers a repeated question about one pod's containers without Podman, so that regular work such as a copy does not start it. */
-import type { RuntimeContainer } from "../../agent/ports/runtime.ts";
+import type { RuntimeContainer } from "#agent/ports/runtime.ts";
 import { type LogPosition, mayMentionSince, readLogPosition } from "./podman-event-log.ts";
 
 export interface ListChecks<Container> {

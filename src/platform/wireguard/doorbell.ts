@@ -1,7 +1,7 @@
 /** The socket to which the tunnel sends its handshakes for a peer that must be called first. */
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
-import { type Doorbell, doorbellAddress } from "../../network/ports.ts";
+import { type Doorbell, doorbellAddress } from "#network/ports.ts";
 
 export function createDoorbell(): Doorbell {
   let socket: Socket | undefined;

@@ -1,4 +1,4 @@
-import type { TunnelPeer, TunnelTraffic } from "../../network/ports.ts";
+import type { TunnelPeer, TunnelTraffic } from "#network/ports.ts";
 
 /**
  * Parses the peers in `wg show <interface> dump` (wg(8)). Each line after the first has, separated by tabs: public key,

@@ -1,8 +1,8 @@
 /** Records the board name of each WireGuard peer in a file, so that `bramble mesh status` needs no voter. */
 import { rm } from "node:fs/promises";
 import { z } from "zod";
-import type { PeerRecord } from "../../network/ports.ts";
-import type { MeshPeer } from "../../network/render/mesh.ts";
+import type { PeerRecord } from "#network/ports.ts";
+import type { MeshPeer } from "#network/render/mesh.ts";
 import { readRunRecord, writeRunRecord } from "../host/run-record.ts";
 
 export const peerRecordPath = "/run/bramble/peers.json";

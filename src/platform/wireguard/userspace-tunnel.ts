@@ -1,7 +1,7 @@
 /** Detects and ends a frozen `wireguard-go`, which carries the packets if the kernel has no WireGuard. */
 import { existsSync } from "node:fs";
 import { connect } from "node:net";
-import { tunnelName } from "../../network/ports.ts";
+import { tunnelName } from "#network/ports.ts";
 import { FreezeDetector, findOwnProcesses, isFrozen, signalProcess } from "../host/frozen-process.ts";
 import { readKernelFile } from "../host/measurements/kernel-text.ts";
 

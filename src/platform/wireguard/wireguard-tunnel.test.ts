@@ -2,7 +2,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { silentLogger } from "../../lib/logger.ts";
+import { silentLogger } from "#lib/logger.ts";
 import { runCommand } from "../host/run-command.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { createWireguardTunnel } from "./wireguard-tunnel.ts";

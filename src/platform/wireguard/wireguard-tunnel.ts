@@ -3,11 +3,11 @@
  * process.
  */
 
-import type { Clock } from "../../lib/clock.ts";
-import { delay } from "../../lib/clock.ts";
-import { UsageError } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
-import { mtuBytes, type Tunnel, tunnelName } from "../../network/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import { delay } from "#lib/clock.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { mtuBytes, type Tunnel, tunnelName } from "#network/ports.ts";
 import { hasLink } from "../host/network/link-commands.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 import { parseDump, parseTraffic } from "./parse-dump.ts";

@@ -1,10 +1,10 @@
 /** Grants for people and for readers of the public topics. Each is a ServiceAccount with one role and one token. */
 
-import { accountAnnotation, accountTokenType } from "../../api/account-token.ts";
-import { collectionPath, objectPath } from "../../api/resource-path.ts";
-import { hasStatus, httpStatus, ignoreStatus, type SendRequest } from "../../api/send-request.ts";
-import { tokenReplacedAnnotation } from "../../api/token-replaced.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { accountAnnotation, accountTokenType } from "#api/account-token.ts";
+import { collectionPath, objectPath } from "#api/resource-path.ts";
+import { hasStatus, httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { tokenReplacedAnnotation } from "#api/token-replaced.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type Binding, type HeldRole, listBindings, rbacVersion, removeBinding } from "./bindings.ts";
 import { accountKind, listStored, secretKind } from "./stored-objects.ts";
 

@@ -1,7 +1,7 @@
 /** Reads and changes RoleBindings and ClusterRoleBindings. */
 import { z } from "zod";
-import { apiPath } from "../../api/api-path.ts";
-import type { SendRequest } from "../../api/send-request.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { SendRequest } from "#api/send-request.ts";
 import { deleteStored } from "./stored-objects.ts";
 
 export const rbacVersion = "rbac.authorization.k8s.io/v1";

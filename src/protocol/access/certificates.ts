@@ -1,6 +1,6 @@
 /** Lists and revokes the certificates of administrators and people. */
-import { hasStatus, httpStatus, ignoreStatus, type SendRequest } from "../../api/send-request.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { hasStatus, httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { UsageError } from "#lib/errors.ts";
 import {
   type CertificateList,
   certificateListSchema,

@@ -1,9 +1,9 @@
 /** Lists and deletes the tokens with which boards join. */
-import { tokenNamespace, tokenSecretName, tokenSecretType } from "../../api/board-token.ts";
-import { textOfBase64 } from "../../api/meta/base64.ts";
-import { collectionPath, objectPath } from "../../api/resource-path.ts";
-import { hasStatus, httpStatus, type SendRequest } from "../../api/send-request.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { tokenNamespace, tokenSecretName, tokenSecretType } from "#api/board-token.ts";
+import { textOfBase64 } from "#api/meta/base64.ts";
+import { collectionPath, objectPath } from "#api/resource-path.ts";
+import { hasStatus, httpStatus, type SendRequest } from "#api/send-request.ts";
+import { UsageError } from "#lib/errors.ts";
 import { listStored, type StoredObject, secretKind } from "./stored-objects.ts";
 
 interface KeptToken {

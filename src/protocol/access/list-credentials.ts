@@ -1,10 +1,10 @@
 /** Lists all credentials of the fleet, except the certificates of boards and the tokens of pods. */
 
 import { z } from "zod";
-import { accountAnnotation, accountTokenType } from "../../api/account-token.ts";
-import { apiPath } from "../../api/api-path.ts";
-import { collectionPath, objectPath } from "../../api/resource-path.ts";
-import type { SendRequest } from "../../api/send-request.ts";
+import { accountAnnotation, accountTokenType } from "#api/account-token.ts";
+import { apiPath } from "#api/api-path.ts";
+import { collectionPath, objectPath } from "#api/resource-path.ts";
+import type { SendRequest } from "#api/send-request.ts";
 import type { ClientCertificate } from "../certificates-exchange.ts";
 import { dashboardAccount, deviceSecretType } from "../dashboard-sign-in.ts";
 import {

@@ -1,10 +1,10 @@
 /** Creates tokens and links that sign in to the dashboard, and lists the records of links and browsers. */
 import { z } from "zod";
-import { formatTime } from "../../api/meta/time.ts";
-import { collectionPath, objectPath } from "../../api/resource-path.ts";
-import { httpStatus, ignoreStatus, type SendRequest } from "../../api/send-request.ts";
-import { lifetimes } from "../../lib/lifetimes.ts";
-import type { Random } from "../../lib/random.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { collectionPath, objectPath } from "#api/resource-path.ts";
+import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import type { Random } from "#lib/random.ts";
 import {
   dashboardNamespace,
   expiresAnnotation,

@@ -1,6 +1,6 @@
 /** Reads and deletes the ServiceAccounts and Secrets behind credentials. Only the fields that are needed are parsed. */
 import { z } from "zod";
-import { httpStatus, ignoreStatus, type SendRequest } from "../../api/send-request.ts";
+import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
 
 export const accountKind = { group: "", version: "v1", plural: "serviceaccounts" };
 export const secretKind = { group: "", version: "v1", plural: "secrets" };

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import type { BoardStream, StreamChannel, StreamRequest } from "../board-stream.ts";
 import { windowCost } from "./receive-channel.ts";
 import { aliveMs, StreamEndpoint, silentMsMax } from "./stream-endpoint.ts";

@@ -3,8 +3,8 @@
  * big-endian. A gap in the numbers shows a lost message and ends the stream, because nothing is repeated.
  */
 import { z } from "zod";
-import { toDataView } from "../../lib/byte-arrays.ts";
-import { jsonAs } from "../../lib/parse-json.ts";
+import { toDataView } from "#lib/byte-arrays.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import {
   type StreamChannel,
   type StreamEnd,

@@ -1,7 +1,7 @@
 /** Reads one container's log in any number of reads, across restarts and lost connections, each line once. */
-import { ApiError } from "../../api/api-error.ts";
-import { splitLines } from "../../lib/line-splitter.ts";
-import { utf8Length } from "../../lib/utf8-length.ts";
+import { ApiError } from "#api/api-error.ts";
+import { splitLines } from "#lib/line-splitter.ts";
+import { utf8Length } from "#lib/utf8-length.ts";
 import { createLineParser, LogPosition, type TimedText } from "./log-position.ts";
 import type { LogLine, LogPort, LogRead, LogSource } from "./log-source.ts";
 

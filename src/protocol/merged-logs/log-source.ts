@@ -1,5 +1,5 @@
 /** The logs that are merged, and what merging needs from the machine: a command's laptop, or a voter for a page. */
-import type { Pod } from "../../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 
 /** The log of one container of one pod, across the container's restarts. */
 export interface LogSource {

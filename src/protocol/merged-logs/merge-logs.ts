@@ -2,10 +2,10 @@
  * Merges the logs of any number of containers on a bounded number of streams. A follower keeps a stream open for as many
  * as it may, and asks the others for their new lines in each round. One log's trouble delays no other.
  */
-import { ApiError } from "../../api/api-error.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { Semaphore } from "../../lib/semaphore.ts";
-import { untilAborted } from "../../lib/until-aborted.ts";
+import { ApiError } from "#api/api-error.ts";
+import { messageOf } from "#lib/errors.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import { isAnswerOfBoard, LogReader, type ReaderContext, type ReadOptions } from "./log-reader.ts";
 import type { LogLine, LogListing, LogPort, LogSource } from "./log-source.ts";
 import { SortedBatches } from "./sorted-batches.ts";

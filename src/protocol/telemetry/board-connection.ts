@@ -1,5 +1,5 @@
 /** Words for a board's cable or Wi-Fi, as the dashboard and the commands share them. Pure. */
-import { toOneLine } from "../../lib/one-line.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { BoardConnection } from "./node-telemetry.ts";
 
 /** From here down, a radio repeats many packets and may lose its access point. */

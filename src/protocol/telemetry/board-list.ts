@@ -1,7 +1,7 @@
 /** The list of boards, and its filters, as the dashboard and `bramble boards list` share them. Pure. */
 import { z } from "zod";
-import { isSystemLabel, siteLabel } from "../../api/board-labels.ts";
-import { hardwareFaults } from "../../lib/parts/hardware-faults.ts";
+import { isSystemLabel, siteLabel } from "#api/board-labels.ts";
+import { hardwareFaults } from "#lib/parts/hardware-faults.ts";
 import { boardVersionSchema } from "./board-versions.ts";
 import { nodeMetricsSchema, nodeStatusSchema } from "./node-telemetry.ts";
 

@@ -1,6 +1,6 @@
 /** The versions that each board runs, from the topics of workloads and pods. Pure. */
 import { z } from "zod";
-import { compareVersions, versionOfKubelet } from "../../api/release-version.ts";
+import { compareVersions, versionOfKubelet } from "#api/release-version.ts";
 import { isOfVersion, nameImages } from "./describe-versions.ts";
 import { isFailureStatus } from "./failure-status.ts";
 import type { PodTelemetry, WorkloadTelemetry } from "./workload-telemetry.ts";

@@ -1,5 +1,5 @@
 /** Describes which data would be lost with a board. */
-import { shortDuration } from "../../api/printing.ts";
+import { shortDuration } from "#api/printing.ts";
 import type { BridgeOverview } from "./bridge-telemetry.ts";
 import type { ClaimOverview, Overview } from "./overview.ts";
 

@@ -1,5 +1,5 @@
 /** The versions that run, in the words that pages and commands share. Pure. */
-import { formatAge } from "../../api/printing.ts";
+import { formatAge } from "#api/printing.ts";
 import type { PodVersion, RunningVersion } from "./workload-telemetry.ts";
 
 export interface VersionedWorkload {

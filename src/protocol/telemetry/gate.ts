@@ -1,5 +1,5 @@
 /** The interface with which the broker checks who may read the public topics. */
-import type { Identity } from "../../api/exchange.ts";
+import type { Identity } from "#api/exchange.ts";
 
 export interface TelemetryGate {
   /** Returns the token's user, or undefined if the token is invalid or has expired. */

@@ -1,8 +1,8 @@
 /** The topics of one board: availability, status, measurements, and the boards that it reaches. */
 
 import { z } from "zod";
-import { linkWaySchema } from "../../api/link-way.ts";
-import { healthRowSchema } from "../../api/rules/health-row.ts";
+import { linkWaySchema } from "#api/link-way.ts";
+import { healthRowSchema } from "#api/rules/health-row.ts";
 
 /** Whether a board is online. It is sent as plain text, not JSON, so that the simplest tools can use it. */
 export const availabilitySchema = z.enum(["online", "offline"]);

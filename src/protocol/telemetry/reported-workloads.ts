@@ -1,9 +1,9 @@
 /** The workload kinds that are published as telemetry topics. */
-import { daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../../api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../api/kinds/apps/stateful-set.ts";
-import { cronJobResource } from "../../api/kinds/batch/cron-job.ts";
-import { jobResource } from "../../api/kinds/batch/job.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
 
 /**
  * The published workload kinds, each with the resource that readers must be allowed to list. CronJobs were added later

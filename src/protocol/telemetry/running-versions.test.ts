@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { makePod } from "../../../test/support/client/objects.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { describeVersions } from "./describe-versions.ts";
 import { countVersions } from "./running-versions.ts";
 

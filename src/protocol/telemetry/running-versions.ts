@@ -1,9 +1,9 @@
 /** Counts the versions of a workload that its boards run, for topics, commands and pages. Pure. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import type { BoardPins } from "../../api/rules/daemon-set/board-pins.ts";
-import { templateHashLabel } from "../../api/rules/deployment/names.ts";
-import { shortDigest } from "../../api/rules/images/image-name.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { BoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { templateHashLabel } from "#api/rules/deployment/names.ts";
+import { shortDigest } from "#api/rules/images/image-name.ts";
 import { isOfVersion, nameImages } from "./describe-versions.ts";
 import type { PodVersion, RunningVersion } from "./workload-telemetry.ts";
 

@@ -1,6 +1,6 @@
 /** The search for boards by text, in the dashboard and in `bramble boards list --search`. Pure. */
-import { matchesRequirements } from "../../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
+import { matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
 import { describeConnection } from "./board-connection.ts";
 import { findSite, type ListedBoard, listOwnLabels } from "./board-list.ts";
 

@@ -1,6 +1,6 @@
 /** The verdict on an application. The dashboard, the topics, alerts and `bramble status` all show the same one. */
 import { z } from "zod";
-import { formatLocalTime } from "../../lib/local-time.ts";
+import { formatLocalTime } from "#lib/local-time.ts";
 
 /** The states of an application, from worst to best. */
 export const verdictStates = ["Down", "Degraded", "Unknown", "Updating", "Running", "Stopped"] as const;

@@ -1,7 +1,7 @@
 /**
  * Encodes the requests of followers to the leader, and its answers, for the `call` channel. Any message may be lost.
  */
-import { unreachable } from "../../lib/assert.ts";
+import { unreachable } from "#lib/assert.ts";
 import { ByteReader, ByteWriter, MalformedError } from "./byte-codec.ts";
 
 export interface NumberedCommand {

@@ -1,6 +1,6 @@
 /** Encodes log entries and configurations, on disk and between voters alike. */
-import { unreachable } from "../../lib/assert.ts";
-import type { Entry, Peer } from "../../raft/message.ts";
+import { unreachable } from "#lib/assert.ts";
+import type { Entry, Peer } from "#raft/message.ts";
 import type { ByteWriter } from "./byte-codec.ts";
 import { type ByteReader, MalformedError } from "./byte-codec.ts";
 

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { Entry, Message, MessageBody, Peer } from "../../raft/message.ts";
+import type { Entry, Message, MessageBody, Peer } from "#raft/message.ts";
 import { decodeMessage, encodeMessage } from "./message-codec.ts";
 
 const count = fc.nat({ max: Number.MAX_SAFE_INTEGER });

@@ -2,8 +2,8 @@
  * Encodes Raft messages without sender and receiver: the transport provides both, and the certificate proves the
  * sender.
  */
-import { unreachable } from "../../lib/assert.ts";
-import { type Message, type MessageBody, type PeerId, totalBytes } from "../../raft/message.ts";
+import { unreachable } from "#lib/assert.ts";
+import { type Message, type MessageBody, type PeerId, totalBytes } from "#raft/message.ts";
 import { ByteReader, ByteWriter, MalformedError } from "./byte-codec.ts";
 import { readEntry, readPeers, writeEntry, writePeers } from "./entry-codec.ts";
 

@@ -1,7 +1,7 @@
 /** One write to the Raft log: always the hard state, and one change of the log. */
-import { unreachable } from "../../lib/assert.ts";
-import { TerminalError } from "../../lib/errors.ts";
-import { type Entry, type EntryPosition, type HardState, totalBytes } from "../../raft/message.ts";
+import { unreachable } from "#lib/assert.ts";
+import { TerminalError } from "#lib/errors.ts";
+import { type Entry, type EntryPosition, type HardState, totalBytes } from "#raft/message.ts";
 import { ByteReader, ByteWriter, MalformedError } from "../encoding/byte-codec.ts";
 import { readEntry, writeEntry } from "../encoding/entry-codec.ts";
 

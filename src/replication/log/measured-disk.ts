@@ -1,6 +1,6 @@
 /** A disk that measures the size of the Raft log and the duration of its writes. */
-import type { Clock } from "../../lib/clock.ts";
-import type { Histogram } from "../../lib/metrics.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Histogram } from "#lib/metrics.ts";
 import type { Disk, DiskFile } from "./disk.ts";
 import { segmentOrdinal } from "./segment-name.ts";
 

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { TerminalError } from "../../lib/errors.ts";
+import { TerminalError } from "#lib/errors.ts";
 import { MalformedError } from "../encoding/byte-codec.ts";
 import { encodeLogRecord, type LogRecord } from "./log-record.ts";
 import { packLogRecord, unpackLogRecord } from "./packed-record.ts";

@@ -1,6 +1,6 @@
 /** The log that results from replaying its records in order. */
-import { unreachable } from "../../lib/assert.ts";
-import type { Entry, EntryPosition, HardState } from "../../raft/message.ts";
+import { unreachable } from "#lib/assert.ts";
+import type { Entry, EntryPosition, HardState } from "#raft/message.ts";
 import type { LogRecord } from "./log-record.ts";
 
 export class ReplayedLog {

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type DiskWrite, MemoryDisk } from "../../../test/support/replication/memory-disk.ts";
-import { UsageError } from "../../lib/errors.ts";
-import type { Entry, EntryPosition, HardState } from "../../raft/message.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { Entry, EntryPosition, HardState } from "#raft/message.ts";
+import { type DiskWrite, MemoryDisk } from "#test/support/replication/memory-disk.ts";
 import { SegmentLog } from "./segment-log.ts";
 
 const tuning = { segmentBytes: 2_048 };

@@ -4,8 +4,8 @@
  * Small records share a sector. The next segment is prepared in advance. Whole segments are removed once a checkpoint
  * of the state contains their entries. `docs/design/raft-log.md` gives the reasons.
  */
-import { assert } from "../../lib/assert.ts";
-import { type EntryPosition, totalBytes } from "../../raft/message.ts";
+import { assert } from "#lib/assert.ts";
+import { type EntryPosition, totalBytes } from "#raft/message.ts";
 import { DiskFullError } from "../ports.ts";
 import type { Disk } from "./disk.ts";
 import { DurableMark } from "./durable-mark.ts";

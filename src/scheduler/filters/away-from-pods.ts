@@ -1,7 +1,7 @@
 /** Required pod anti-affinity, in both directions: the pod avoids others, and others avoid it. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { matchesPodTerm } from "../../api/rules/scheduling/other-pods.ts";
-import { memoize } from "../../lib/memoize.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { matchesPodTerm } from "#api/rules/scheduling/other-pods.ts";
+import { memoize } from "#lib/memoize.ts";
 import type { Filter, FleetRule } from "../candidate.ts";
 import { DomainCounts } from "../domain-counts.ts";
 

@@ -1,7 +1,7 @@
 /**
  * Spread constraints with `DoNotSchedule`: with this pod, no domain may have `maxSkew` more pods than the emptiest one.
  */
-import { countsForSpread } from "../../api/rules/scheduling/other-pods.ts";
+import { countsForSpread } from "#api/rules/scheduling/other-pods.ts";
 import type { Filter, FleetRule } from "../candidate.ts";
 import { countPodsByDomain, hasTopologyLabels } from "../spread-counts.ts";
 

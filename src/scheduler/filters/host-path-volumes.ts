@@ -1,9 +1,9 @@
 /** A `hostPath` volume without `nodeAffinity` is usable only on the boards where its pods have written to it. */
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import { isTiedByUse, listUsedBoards, usesEachBoard } from "../../api/rules/volumes/host-path-boards.ts";
-import { usedOnAnnotation } from "../../api/volume-names.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { isTiedByUse, listUsedBoards, usesEachBoard } from "#api/rules/volumes/host-path-boards.ts";
+import { usedOnAnnotation } from "#api/volume-names.ts";
 import type { Filter } from "../candidate.ts";
 import type { ClaimLookup } from "../claims.ts";
 

@@ -1,5 +1,5 @@
 /** None of the host ports that the pod asks for may be in use on the board. */
-import { hasHostPortConflict } from "../../api/rules/scheduling/host-port-conflict.ts";
+import { hasHostPortConflict } from "#api/rules/scheduling/host-port-conflict.ts";
 import type { Filter } from "../candidate.ts";
 
 export const hostPortsFree: Filter = {

@@ -1,7 +1,7 @@
 /** Required pod affinity: the board must share a domain with pods that all of the pod's terms select. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { matchesPodTerm } from "../../api/rules/scheduling/other-pods.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { matchesPodTerm } from "#api/rules/scheduling/other-pods.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Filter, FleetRule } from "../candidate.ts";
 import { DomainCounts } from "../domain-counts.ts";
 

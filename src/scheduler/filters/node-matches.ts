@@ -1,5 +1,5 @@
 /** The board must match the pod's `nodeSelector` and required node affinity. */
-import { matchesNodeSelectorAndAffinity } from "../../api/rules/scheduling/node-affinity.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
 import type { Filter } from "../candidate.ts";
 
 export const nodeMatches: Filter = {

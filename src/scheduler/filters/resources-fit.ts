@@ -1,5 +1,5 @@
 /** The board must be able to run one more pod, and have enough free resources for its requests. */
-import { findShortages, hasSpace } from "../../api/rules/scheduling/shortages.ts";
+import { findShortages, hasSpace } from "#api/rules/scheduling/shortages.ts";
 import type { Filter } from "../candidate.ts";
 
 export const resourcesFit: Filter = {

@@ -1,5 +1,5 @@
 /** The board must not be cordoned, unless the pod tolerates that. */
-import { isCordonedFor } from "../../api/rules/scheduling/taints.ts";
+import { isCordonedFor } from "#api/rules/scheduling/taints.ts";
 import type { Filter } from "../candidate.ts";
 
 export const schedulable: Filter = {

@@ -1,8 +1,8 @@
 /** The pod must tolerate the board's taints with the effects `NoSchedule` and `NoExecute`. */
-import type { Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Taint } from "../../api/kinds/taint.ts";
-import { untoleratedTaints } from "../../api/rules/scheduling/taints.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Taint } from "#api/kinds/taint.ts";
+import { untoleratedTaints } from "#api/rules/scheduling/taints.ts";
 import type { Filter } from "../candidate.ts";
 
 function firstUntoleratedTaint(pod: Pod, node: Node): Taint | undefined {

@@ -2,10 +2,10 @@
  * For each claim without a volume, the board must have a free one that fits, or be able to get a new one. Once one pod of
  * the claim has a board, the others follow it.
  */
-import type { Node } from "../../api/kinds/node.ts";
-import { diskBytes, findBestVolume } from "../../api/rules/volumes/matching-volume.ts";
-import { allowsNode } from "../../api/rules/volumes/volume-board.ts";
-import { localProvisioner } from "../../api/volume-names.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { diskBytes, findBestVolume } from "#api/rules/volumes/matching-volume.ts";
+import { allowsNode } from "#api/rules/volumes/volume-board.ts";
+import { localProvisioner } from "#api/volume-names.ts";
 import type { Candidate, Filter, NewVolume, Placement, UnboundClaims } from "../candidate.ts";
 import { bytesToCreate, volumesToCreate } from "../new-volumes.ts";
 

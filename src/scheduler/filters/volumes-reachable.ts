@@ -1,5 +1,5 @@
 /** The pod's bound volumes must be usable on the board. A local volume is usable only on its own board. */
-import { isVolumeReachable } from "../../api/rules/volumes/volume-board.ts";
+import { isVolumeReachable } from "#api/rules/volumes/volume-board.ts";
 import type { Filter } from "../candidate.ts";
 
 export const volumesReachable: Filter = {

@@ -2,7 +2,7 @@
  * Prefers boards whose disk has space for all their claims plus the pod's. Claim sizes are not enforced, so other
  * boards are not excluded.
  */
-import { diskBytes } from "../../api/rules/volumes/matching-volume.ts";
+import { diskBytes } from "#api/rules/volumes/matching-volume.ts";
 import type { Score } from "../candidate.ts";
 import { bytesToCreate, volumesToCreate } from "../new-volumes.ts";
 

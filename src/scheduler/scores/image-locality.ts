@@ -1,5 +1,5 @@
-import { imagesOfNode } from "../../api/kinds/node-images.ts";
-import { fullImageName } from "../../api/rules/images/image-name.ts";
+import { imagesOfNode } from "#api/kinds/node-images.ts";
+import { fullImageName } from "#api/rules/images/image-name.ts";
 import type { Score } from "../candidate.ts";
 
 export const imageLocality: Score = {

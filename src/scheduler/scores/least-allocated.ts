@@ -1,5 +1,5 @@
 /** Prefers the board with the largest free share of CPU and memory after the pod is placed there. */
-import { demandOfAll, nodeAllocatable, podDemand } from "../../api/rules/scheduling/resource-demand.ts";
+import { demandOfAll, nodeAllocatable, podDemand } from "#api/rules/scheduling/resource-demand.ts";
 import type { Score } from "../candidate.ts";
 
 export const leastAllocated: Score = {

@@ -1,5 +1,5 @@
 /** Preferred node affinity: prefers boards that match more of the pod's terms. */
-import { nodeAffinityScore } from "../../api/rules/scheduling/node-affinity.ts";
+import { nodeAffinityScore } from "#api/rules/scheduling/node-affinity.ts";
 import type { Score } from "../candidate.ts";
 
 export const preferredAffinity: Score = {

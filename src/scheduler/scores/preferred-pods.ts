@@ -1,8 +1,8 @@
 /** Preferred pod affinity and anti-affinity. */
-import type { Affinity, PodAffinityTerm } from "../../api/kinds/affinity.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { matchesPodTerm } from "../../api/rules/scheduling/other-pods.ts";
-import { memoize } from "../../lib/memoize.ts";
+import type { Affinity, PodAffinityTerm } from "#api/kinds/affinity.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { matchesPodTerm } from "#api/rules/scheduling/other-pods.ts";
+import { memoize } from "#lib/memoize.ts";
 import type { FleetRule, Score } from "../candidate.ts";
 import { DomainCounts } from "../domain-counts.ts";
 import { normalizeScores } from "./between-extremes.ts";

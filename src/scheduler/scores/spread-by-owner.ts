@@ -1,5 +1,5 @@
 /** Prefers boards that run few pods of the same owner, so that the loss of one board affects few of them. */
-import { controllerOf } from "../../api/meta/owner.ts";
+import { controllerOf } from "#api/meta/owner.ts";
 import type { Score } from "../candidate.ts";
 
 export const spreadByOwner: Score = {

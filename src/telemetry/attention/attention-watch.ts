@@ -1,6 +1,6 @@
 /** Keeps the list of problems that need a person's attention up to date, while it has listeners. */
-import type { Clock } from "../../lib/clock.ts";
-import type { Attention } from "../../protocol/telemetry/news.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Attention } from "#protocol/telemetry/news.ts";
 import { planAttention, type TroubleSource, type TroubleView } from "./plan.ts";
 
 /** Changes are batched for this long, because a full check is slow in a large fleet. */

@@ -1,14 +1,14 @@
 /** Problems of boards: offline, hot, full, under-powered or with a wrong clock. Pure. */
-import type { Node } from "../../api/kinds/node.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { shortDuration } from "../../api/printing.ts";
-import { healthOf } from "../../api/rules/board-health.ts";
-import { isFromFuture } from "../../lib/dates.ts";
-import { ownValue } from "../../lib/own-value.ts";
-import type { Fault } from "../../lib/parts/fault.ts";
-import { hardwareFaults } from "../../lib/parts/hardware-faults.ts";
-import type { NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { shortDuration } from "#api/printing.ts";
+import { healthOf } from "#api/rules/board-health.ts";
+import { isFromFuture } from "#lib/dates.ts";
+import { ownValue } from "#lib/own-value.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { hardwareFaults } from "#lib/parts/hardware-faults.ts";
+import type { NodeMetrics } from "#protocol/telemetry/node-telemetry.ts";
 import type { BoardPresence } from "../topics/fleet-view.ts";
 import type { Trouble } from "./trouble.ts";
 

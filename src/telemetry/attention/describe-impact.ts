@@ -1,4 +1,4 @@
-import type { Attention } from "../../protocol/telemetry/news.ts";
+import type { Attention } from "#protocol/telemetry/news.ts";
 
 /** Returns the verdicts of the applications concerned, without the parts that the title has already. */
 export function describeImpact({ title, impact }: Pick<Attention, "title" | "impact">): string {

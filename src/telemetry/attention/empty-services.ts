@@ -1,9 +1,9 @@
 /** Services whose selector matches nothing, usually by a typing error. Pure. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { labelsText } from "../../api/printing.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { labelsText } from "#api/printing.ts";
 import { type Application, serviceSelectsLabels } from "../verdicts/application.ts";
 import type { Trouble } from "./trouble.ts";
 

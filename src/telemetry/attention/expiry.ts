@@ -1,6 +1,6 @@
 /** Raises the problem of a row of `lifetimes` before its end. Pure. */
-import { formatDay } from "../../lib/format-day.ts";
-import type { WarningTimes } from "../../lib/lifetimes.ts";
+import { formatDay } from "#lib/format-day.ts";
+import type { WarningTimes } from "#lib/lifetimes.ts";
 import type { Findings, Trouble } from "./trouble.ts";
 
 export interface Expiry extends Omit<Trouble, "severity" | "title"> {

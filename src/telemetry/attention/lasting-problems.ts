@@ -3,10 +3,10 @@
  * degraded only by an offline board belongs to that board's problem. Pure.
  */
 
-import type { Pod } from "../../api/kinds/pod.ts";
-import { formatBoardNames } from "../../lib/board-names.ts";
-import { toOneLine } from "../../lib/one-line.ts";
-import type { Attention } from "../../protocol/telemetry/news.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { Attention } from "#protocol/telemetry/news.ts";
 import type { Application } from "../verdicts/application.ts";
 import { podObstacle } from "../verdicts/pod-obstacle.ts";
 import type { Attentions } from "./attention-watch.ts";

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { makeCronJob, makeJob, makePod, makeService } from "../../../test/support/client/objects.ts";
-import { ago, application, now, nowMs, summary } from "../../../test/support/telemetry/sample-troubles.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import { nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { parseOrRefuse } from "../../api/parse-object.ts";
-import type { NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
-import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import type { NodeMetrics } from "#protocol/telemetry/node-telemetry.ts";
+import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
+import { makeCronJob, makeJob, makePod, makeService } from "#test/support/client/objects.ts";
+import { ago, application, now, nowMs, summary } from "#test/support/telemetry/sample-troubles.ts";
 import { findFailedRun } from "../verdicts/failed-run.ts";
 import { planAttention, type TroubleView } from "./plan.ts";
 

@@ -1,15 +1,15 @@
 /** Computes all current problems that need a person's attention, anew after each change. */
 
-import type { Node } from "../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import { claimsOfPod } from "../../api/pod-claims.ts";
-import { isFromFuture } from "../../lib/dates.ts";
-import type { Attention } from "../../protocol/telemetry/news.ts";
-import { compareVerdicts, isFailingVerdict, verdictText } from "../../protocol/telemetry/verdict.ts";
-import type { ClaimTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { isFromFuture } from "#lib/dates.ts";
+import type { Attention } from "#protocol/telemetry/news.ts";
+import { compareVerdicts, isFailingVerdict, verdictText } from "#protocol/telemetry/verdict.ts";
+import type { ClaimTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import { type BoardPresence, isOfflineIn } from "../topics/fleet-view.ts";
 import { type Application, formatApplication, isOwnApplication } from "../verdicts/application.ts";
 import { containerFailure } from "../verdicts/container-failure.ts";

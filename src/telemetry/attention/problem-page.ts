@@ -1,5 +1,5 @@
 /** Finds the dashboard's page for a problem. Pure. */
-import type { Attention } from "../../protocol/telemetry/news.ts";
+import type { Attention } from "#protocol/telemetry/news.ts";
 
 /** The page that lists all problems. */
 export const attentionPage = "#/attention";

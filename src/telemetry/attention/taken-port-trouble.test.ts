@@ -1,7 +1,7 @@
 /** What the status says of an application whose port another program has. */
 import { expect, it } from "vitest";
-import { makeNode, makePod, makeService } from "../../../test/support/client/objects.ts";
-import { takenPortsReport } from "../../api/services/taken-ports.ts";
+import { takenPortsReport } from "#api/services/taken-ports.ts";
+import { makeNode, makePod, makeService } from "#test/support/client/objects.ts";
 import { applicationAddresses } from "../topics/addresses.ts";
 import { planAttention } from "./plan.ts";
 

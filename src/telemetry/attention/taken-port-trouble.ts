@@ -1,7 +1,7 @@
 /** The problem of a LoadBalancer with a port that no board serves. The users of its namespace do not see the boards' faults. Pure. */
-import type { Service } from "../../api/kinds/service.ts";
-import { servesPort } from "../../api/services/outside-urls.ts";
-import { formatPorts } from "../../api/services/taken-ports.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { servesPort } from "#api/services/outside-urls.ts";
+import { formatPorts } from "#api/services/taken-ports.ts";
 import type { Trouble } from "./trouble.ts";
 
 export function takenPortTrouble({ metadata: { namespace = "", name }, spec, status }: Service): Trouble | undefined {

@@ -1,9 +1,9 @@
 /** A problem, and the collection of problems that one check finds. Pure. */
 
-import { parseTime } from "../../api/meta/time.ts";
-import type { PodOwner } from "../../api/rules/pod-owner.ts";
-import { isFromFuture } from "../../lib/dates.ts";
-import type { Attention } from "../../protocol/telemetry/news.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { PodOwner } from "#api/rules/pod-owner.ts";
+import { isFromFuture } from "#lib/dates.ts";
+import type { Attention } from "#protocol/telemetry/news.ts";
 
 /** A problem that a check has found. `planAttention` adds the status of the affected applications. */
 export interface Trouble extends Omit<Attention, "since" | "application" | "impact"> {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { HealthRow } from "../../lib/parts/fault.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
 import { voterOnlyTroubles } from "./voter-only-troubles.ts";
 
 const nowMs = Date.UTC(2027, 0, 2);

@@ -1,5 +1,5 @@
 /** Problems of voter-only machines, which have no Node to show them. Pure. */
-import type { VoterOnly } from "../../api/rules/voter-only.ts";
+import type { VoterOnly } from "#api/rules/voter-only.ts";
 import { repeatEveryMs } from "../availability/plan.ts";
 import { type BoardFindings, faultAdvice, faultKind, voterAwayMs } from "./board-troubles.ts";
 import type { Trouble } from "./trouble.ts";

@@ -1,15 +1,15 @@
 /** Problems of workloads: failing pods, stuck rollouts and failed runs. Pure. */
 
-import { unknownDateCause } from "../../api/kinds/batch/cron-job.ts";
-import { type Pod, restartCount } from "../../api/kinds/pod.ts";
-import { boardRestartsOf } from "../../api/kinds/pod-disruption.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { changedValuesAnnotation } from "../../api/rules/changed-values.ts";
-import { restartsMin } from "../../api/rules/container-restarts.ts";
-import { podOwner } from "../../api/rules/pod-owner.ts";
-import { findSuccessorFault } from "../../api/rules/successor-wait.ts";
-import { toOneLine } from "../../lib/one-line.ts";
-import { verdictText } from "../../protocol/telemetry/verdict.ts";
+import { unknownDateCause } from "#api/kinds/batch/cron-job.ts";
+import { type Pod, restartCount } from "#api/kinds/pod.ts";
+import { boardRestartsOf } from "#api/kinds/pod-disruption.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
+import { restartsMin } from "#api/rules/container-restarts.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { findSuccessorFault } from "#api/rules/successor-wait.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { verdictText } from "#protocol/telemetry/verdict.ts";
 import { withoutBrokenBoards } from "../topics/daemon-set.ts";
 import { type Application, formatApplication, formatCommandTarget } from "../verdicts/application.ts";
 import type { ContainerFailure } from "../verdicts/container-failure.ts";

@@ -1,17 +1,17 @@
 /**
  * The state of every board as this and the other voters report it: whether it is online, and its latest measurements.
  */
-import type { ConditionStatus } from "../../api/meta/condition.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { epochMs } from "../../lib/dates.ts";
+import type { ConditionStatus } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
 import type {
   BoardTelemetry,
   BoardTelemetryCarrier,
   CopyAge,
   PodDownload,
   VoterTelemetryCarrier,
-} from "../../protocol/telemetry/carriers.ts";
+} from "#protocol/telemetry/carriers.ts";
 import type { BoardPresence } from "../topics/fleet-view.ts";
 import {
   type AvailabilityView,

@@ -2,8 +2,8 @@
  * Decides whether a board is online, from the latest report of each voter and from the Ready condition that the leader
  * wrote.
  */
-import type { ConditionStatus } from "../../api/meta/condition.ts";
-import type { Availability } from "../../protocol/telemetry/node-telemetry.ts";
+import type { ConditionStatus } from "#api/meta/condition.ts";
+import type { Availability } from "#protocol/telemetry/node-telemetry.ts";
 
 /** How often a voter repeats the list of its connected boards, because messages may be lost. */
 export const repeatEveryMs = 10_000;

@@ -1,7 +1,7 @@
 /** Messages between voters about the boards connected to them. */
 import { z } from "zod";
-import { jsonAs } from "../../lib/parse-json.ts";
-import { type BoardTelemetry, boardTelemetrySchema } from "../../protocol/telemetry/carriers.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { type BoardTelemetry, boardTelemetrySchema } from "#protocol/telemetry/carriers.ts";
 
 const voterWordSchema = z.discriminatedUnion("type", [
   /** All boards that are connected to the sending voter. */

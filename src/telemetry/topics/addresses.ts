@@ -1,13 +1,13 @@
 /** Computes an application's addresses outside the fleet, from Ingresses, Services and host ports. Pure. */
-import type { Ingress } from "../../api/kinds/networking/ingress.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import { type BackendPort, findServicePort, hasBackendPort } from "../../api/services/ingress-backend.ts";
-import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
-import { ingressUrls, portUrl, serviceUrls } from "../../api/services/outside-urls.ts";
-import { lacksTargetPort } from "../../api/services/service-endpoint.ts";
-import { takenPortsReport } from "../../api/services/taken-ports.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { type BackendPort, findServicePort, hasBackendPort } from "#api/services/ingress-backend.ts";
+import { ingressPortsAnnotation } from "#api/services/ingress-ports.ts";
+import { ingressUrls, portUrl, serviceUrls } from "#api/services/outside-urls.ts";
+import { lacksTargetPort } from "#api/services/service-endpoint.ts";
+import { takenPortsReport } from "#api/services/taken-ports.ts";
 
 export interface AddressContext {
   /** The Services that select the application's pods. */

@@ -1,6 +1,6 @@
 /** Summarizes a HorizontalPodAutoscaler for the topic of its workload. */
-import { type HorizontalPodAutoscaler, targetsText } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import type { WorkloadTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import { type HorizontalPodAutoscaler, targetsText } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import type { WorkloadTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 
 export function autoscalerTelemetry(autoscaler: HorizontalPodAutoscaler): WorkloadTelemetry["autoscaler"] {
   const { metadata, spec, status } = autoscaler;

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { makeVolume } from "../../../test/support/client/objects.ts";
-import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
-import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
-import { parseOrRefuse } from "../../api/parse-object.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { makeVolume } from "#test/support/client/objects.ts";
 import { claimTelemetry } from "./claim.ts";
 
 const claim = (spec: object) =>

@@ -1,12 +1,12 @@
-import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
-import type { StorageClass } from "../../api/kinds/storage/storage-class.ts";
-import { quantityValue } from "../../api/meta/quantity.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel } from "../../api/volume-names.ts";
-import { ownValue } from "../../lib/own-value.ts";
-import type { ClaimTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { ownValue } from "#lib/own-value.ts";
+import type { ClaimTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 
 /** Builds a claim's payload. `volume` and `storageClass` are the ones that the claim names, if they exist. */
 export function claimTelemetry(

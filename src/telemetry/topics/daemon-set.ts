@@ -1,15 +1,15 @@
-import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isPodReady } from "../../api/kinds/pod-state.ts";
-import { isConditionTrue } from "../../api/meta/condition.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { findPinOfPod, readBoardPins } from "../../api/rules/daemon-set/board-pins.ts";
-import { rolloutWaitMessage } from "../../api/rules/daemon-set/boards-reached.ts";
-import { decidePlacement } from "../../api/rules/daemon-set/placement.ts";
-import { hashLabel, templateHash } from "../../api/rules/daemon-set/template-hash.ts";
-import { findSuccessorFault } from "../../api/rules/successor-wait.ts";
-import type { BoardProgress, RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isPodReady } from "#api/kinds/pod-state.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { findPinOfPod, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { rolloutWaitMessage } from "#api/rules/daemon-set/boards-reached.ts";
+import { decidePlacement } from "#api/rules/daemon-set/placement.ts";
+import { hashLabel, templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { findSuccessorFault } from "#api/rules/successor-wait.ts";
+import type { BoardProgress, RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import { isFailing } from "./pod-trouble.ts";
 import { imagesOf } from "./workload.ts";
 

@@ -1,8 +1,8 @@
 /** MQTT discovery for Home Assistant: the fleet, each board and each application is a device with one retained message. */
-import type { Node } from "../../api/kinds/node.ts";
-import type { NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
-import { discoveryRoot, type TelemetryTopic, telemetryTopic } from "../../protocol/telemetry/topics.ts";
-import { verdictStates } from "../../protocol/telemetry/verdict.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { NodeMetrics } from "#protocol/telemetry/node-telemetry.ts";
+import { discoveryRoot, type TelemetryTopic, telemetryTopic } from "#protocol/telemetry/topics.ts";
+import { verdictStates } from "#protocol/telemetry/verdict.ts";
 
 type WorkloadTopic = TelemetryTopic & { readonly about: "workload" };
 

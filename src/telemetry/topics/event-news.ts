@@ -1,7 +1,7 @@
-import type { Event } from "../../api/kinds/event.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { publicEventMessage } from "../../api/rules/pod-output.ts";
-import type { EventNews } from "../../protocol/telemetry/news.ts";
+import type { Event } from "#api/kinds/event.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { publicEventMessage } from "#api/rules/pod-output.ts";
+import type { EventNews } from "#protocol/telemetry/news.ts";
 
 export function eventNews(event: Event): EventNews {
   const { type = "Normal", reason = "", involvedObject, source, series, count = 1 } = event;

@@ -1,7 +1,7 @@
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isConditionTrue } from "../../api/meta/condition.ts";
-import { hostOf } from "../../lib/endpoint.ts";
-import type { FleetSummary } from "../../protocol/telemetry/fleet-summary.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import type { FleetSummary } from "#protocol/telemetry/fleet-summary.ts";
 import { isKnownToRun } from "../verdicts/judge.ts";
 import { type FleetView, isOfflineIn } from "./fleet-view.ts";
 

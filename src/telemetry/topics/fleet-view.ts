@@ -1,8 +1,8 @@
 /** The fleet as one voter sees it at one moment: the input of all topics. */
-import type { Node } from "../../api/kinds/node.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Availability } from "../../protocol/telemetry/node-telemetry.ts";
-import type { PodPorts } from "../../protocol/telemetry/open-ports.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Availability } from "#protocol/telemetry/node-telemetry.ts";
+import type { PodPorts } from "#protocol/telemetry/open-ports.ts";
 
 export interface FleetVoter {
   readonly id?: string;

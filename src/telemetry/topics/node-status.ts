@@ -1,11 +1,11 @@
-import { groupIntoSites } from "../../api/board-sites.ts";
-import type { Node } from "../../api/kinds/node.ts";
-import { linkWayReport } from "../../api/link-way.ts";
-import { findCondition } from "../../api/meta/condition.ts";
-import { quantityValue } from "../../api/meta/quantity.ts";
-import { healthOf } from "../../api/rules/board-health.ts";
-import { ownValue } from "../../lib/own-value.ts";
-import type { NodeStatus } from "../../protocol/telemetry/node-telemetry.ts";
+import { groupIntoSites } from "#api/board-sites.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { linkWayReport } from "#api/link-way.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import { healthOf } from "#api/rules/board-health.ts";
+import { ownValue } from "#lib/own-value.ts";
+import type { NodeStatus } from "#protocol/telemetry/node-telemetry.ts";
 import type { FleetView } from "./fleet-view.ts";
 
 /** On Nodes, by the board: its model. */

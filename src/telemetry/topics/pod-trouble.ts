@@ -1,5 +1,5 @@
-import type { Pod } from "../../api/kinds/pod.ts";
-import { failureReasons } from "../../api/rules/pod-health.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { failureReasons } from "#api/rules/pod-health.ts";
 
 /** Returns the waiting reason of the pod's first failing container, or undefined if none is failing. */
 export function findFailureReason({ status }: Pod): string | undefined {

@@ -1,11 +1,11 @@
-import { type Pod, podStatusText, readyCount, restartCount } from "../../api/kinds/pod.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { imageUsesOf } from "../../api/rules/images/pod-images.ts";
-import { describeLastExit, firstLine, publicStateMessage } from "../../api/rules/pod-output.ts";
-import { podOwner } from "../../api/rules/pod-owner.ts";
-import type { PodDownload } from "../../protocol/telemetry/carriers.ts";
-import { findPodVersion } from "../../protocol/telemetry/running-versions.ts";
-import type { PodTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import { type Pod, podStatusText, readyCount, restartCount } from "#api/kinds/pod.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { describeLastExit, firstLine, publicStateMessage } from "#api/rules/pod-output.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import type { PodDownload } from "#protocol/telemetry/carriers.ts";
+import { findPodVersion } from "#protocol/telemetry/running-versions.ts";
+import type { PodTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 
 /** Builds a pod's payload. `downloads` are the image downloads on the pod's board. */
 export function podTelemetry(pod: Pod, downloads: readonly PodDownload[] = []): PodTelemetry {

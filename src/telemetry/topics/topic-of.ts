@@ -1,5 +1,5 @@
 /** The topics that are about an object. */
-import type { TelemetryTopic } from "../../protocol/telemetry/topics.ts";
+import type { TelemetryTopic } from "#protocol/telemetry/topics.ts";
 
 interface Named {
   readonly name: string;

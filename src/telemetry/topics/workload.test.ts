@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
-import { deploymentResource } from "../../api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../api/kinds/apps/stateful-set.ts";
-import { autoscalerResource } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import { cronJobResource } from "../../api/kinds/batch/cron-job.ts";
-import { jobResource } from "../../api/kinds/batch/job.ts";
-import { parseOrRefuse } from "../../api/parse-object.ts";
-import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { autoscalerResource } from "#api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
+import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { autoscalerTelemetry } from "./autoscaler.ts";
 import { cronJobTelemetry, deploymentTelemetry, jobTelemetry, statefulSetTelemetry } from "./workload.ts";
 

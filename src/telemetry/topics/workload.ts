@@ -1,19 +1,19 @@
 /** The topics of Deployments, StatefulSets, Jobs and CronJobs, from the figures in their status. */
 
-import type { Deployment } from "../../api/kinds/apps/deployment.ts";
-import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
-import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
-import { parseCronSchedule } from "../../api/kinds/batch/cron-schedule.ts";
-import type { Job } from "../../api/kinds/batch/job.ts";
-import type { PodSpec } from "../../api/kinds/pod-spec.ts";
-import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { nextRunTime } from "../../api/rules/cron-job/schedule-times.ts";
-import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
-import { findSuccessorFault } from "../../api/rules/successor-wait.ts";
-import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import type { CronJob } from "#api/kinds/batch/cron-job.ts";
+import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { nextRunTime } from "#api/rules/cron-job/schedule-times.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import { findSuccessorFault } from "#api/rules/successor-wait.ts";
+import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 
 type Figures = Pick<RolloutTelemetry, "desired" | "updated" | "ready" | "available">;
 

@@ -1,13 +1,13 @@
 /** A workload with its verdict, and the facts behind the verdict. */
 
-import type { SkippedRuns } from "../../api/kinds/batch/cron-job.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import { nameWorkload } from "../../api/rules/applications/application-name.ts";
-import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
-import { toShellWord } from "../../lib/quote-for-shell.ts";
-import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import type { SkippedRuns } from "#api/kinds/batch/cron-job.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { nameWorkload } from "#api/rules/applications/application-name.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { toShellWord } from "#lib/quote-for-shell.ts";
+import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import type { FailedRun } from "./failed-run.ts";
 import type { Judgement } from "./judge.ts";
 

@@ -1,11 +1,11 @@
 /** Verdicts and advice from the objects that lead to a pod, and from its board's report. */
 import { describe, expect, it } from "vitest";
-import { makePod, makeService, readyConditions } from "../../../test/support/client/objects.ts";
-import { ingressResource } from "../../api/kinds/networking/ingress.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import { composeProjectLabel } from "../../api/rules/applications/application-ref.ts";
-import type { OpenPort } from "../../protocol/telemetry/open-ports.ts";
-import { verdictText } from "../../protocol/telemetry/verdict.ts";
+import { ingressResource } from "#api/kinds/networking/ingress.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import type { OpenPort } from "#protocol/telemetry/open-ports.ts";
+import { verdictText } from "#protocol/telemetry/verdict.ts";
+import { makePod, makeService, readyConditions } from "#test/support/client/objects.ts";
 import { portTrouble } from "../attention/port-trouble.ts";
 import { findClosedPort } from "./closed-port.ts";
 import { judgeWorkload } from "./judge.ts";

@@ -5,7 +5,7 @@ import {
   type OpenPort,
   type PodPorts,
   quietSecondsUntil,
-} from "../../protocol/telemetry/open-ports.ts";
+} from "#protocol/telemetry/open-ports.ts";
 import type { ReachedPort } from "./reached-ports.ts";
 
 /** A port that leads to a pod, but to no program. */

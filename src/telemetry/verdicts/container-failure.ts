@@ -1,10 +1,10 @@
 /** Detects failing containers, with a result that stays stable while they restart. Pure. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { boardRestartsOf } from "../../api/kinds/pod-disruption.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import type { ContainerStatus } from "../../api/kinds/pod-status.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import { restartFailure, wasOomKilled } from "../../api/rules/container-restarts.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardRestartsOf } from "#api/kinds/pod-disruption.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import type { ContainerStatus } from "#api/kinds/pod-status.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { restartFailure, wasOomKilled } from "#api/rules/container-restarts.ts";
 import { findFailureReason } from "../topics/pod-trouble.ts";
 
 export interface ContainerFailure {

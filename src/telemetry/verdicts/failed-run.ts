@@ -1,9 +1,9 @@
 /** The run of a CronJob that has failed since its last success. Pure. */
-import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
-import type { Job } from "../../api/kinds/batch/job.ts";
-import { isConditionTrue } from "../../api/meta/condition.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { isFromFuture } from "../../lib/dates.ts";
+import type { CronJob } from "#api/kinds/batch/cron-job.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { isFromFuture } from "#lib/dates.ts";
 
 export interface FailedRun {
   readonly job: Job;

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { makePod } from "../../../test/support/client/objects.ts";
-import { boardRestartsCondition } from "../../api/kinds/pod-disruption.ts";
-import { formatTime } from "../../api/meta/time.ts";
-import { describeMissingPath } from "../../api/rules/missing-path.ts";
-import { verdictText } from "../../protocol/telemetry/verdict.ts";
-import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import { boardRestartsCondition } from "#api/kinds/pod-disruption.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { describeMissingPath } from "#api/rules/missing-path.ts";
+import { verdictText } from "#protocol/telemetry/verdict.ts";
+import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { type JudgedWorkload, judgeWorkload } from "./judge.ts";
 
 const nowMs = Date.UTC(2026, 0, 2);

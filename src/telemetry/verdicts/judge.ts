@@ -1,11 +1,11 @@
 /** Decides whether an application works. All verdicts come from this module. Pure. */
 
-import { type SkippedRuns, unknownDateCause } from "../../api/kinds/batch/cron-job.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import { hasStopOrder } from "../../api/rules/container-order.ts";
-import type { Verdict } from "../../protocol/telemetry/verdict.ts";
-import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
+import { type SkippedRuns, unknownDateCause } from "#api/kinds/batch/cron-job.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import type { Verdict } from "#protocol/telemetry/verdict.ts";
+import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import type { UnknownBoard } from "../topics/fleet-view.ts";
 import type { ClosedPort } from "./closed-port.ts";
 import { type DataState, type Obstacle, obstacleKinds, podObstacle, restoringWords } from "./pod-obstacle.ts";

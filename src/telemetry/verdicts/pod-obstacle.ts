@@ -1,14 +1,14 @@
 /** Explains why a pod does not serve. The text becomes the reason in its application's status. Pure. */
 
-import type { Pod } from "../../api/kinds/pod.ts";
-import { isPodFinished, isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
-import { parseTime } from "../../api/meta/time.ts";
-import { hasStopOrder } from "../../api/rules/container-order.ts";
-import { findMissingPath } from "../../api/rules/missing-path.ts";
-import { isOnOfflineBoard } from "../../api/rules/unheard-boards.ts";
-import { toOneLine } from "../../lib/one-line.ts";
-import { ownValue } from "../../lib/own-value.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import { findMissingPath } from "#api/rules/missing-path.ts";
+import { isOnOfflineBoard } from "#api/rules/unheard-boards.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { containerFailure } from "./container-failure.ts";
 
 export interface Obstacle {

@@ -1,10 +1,10 @@
 /** Finds the ports of a pod to which Services, Ingresses and its board lead. Pure. */
-import type { Ingress } from "../../api/kinds/networking/ingress.ts";
-import type { Pod } from "../../api/kinds/pod.ts";
-import type { Service } from "../../api/kinds/service.ts";
-import { readAllPorts } from "../../api/services/all-ports.ts";
-import { isComposeName } from "../../api/services/compose-name.ts";
-import { endpointPorts, selectsPod } from "../../api/services/service-endpoint.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { readAllPorts } from "#api/services/all-ports.ts";
+import { isComposeName } from "#api/services/compose-name.ts";
+import { endpointPorts, selectsPod } from "#api/services/service-endpoint.ts";
 
 export interface ReachedPort {
   /** The port in the pod. */

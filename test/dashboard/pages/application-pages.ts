@@ -1,6 +1,6 @@
 /** An application with variables of every origin, and a CronJob with two containers. */
 import type { Page } from "playwright-core";
-import { samplePod, sampleWorkload } from "../../support/dashboard/sample-messages.ts";
+import { samplePod, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 
 const core = "/api/v1/namespaces/default";

@@ -1,7 +1,7 @@
 /** The data of the pages about backups and about the safety of data. */
 import type { Page } from "playwright-core";
-import { type BackupList, backupListPath } from "../../../src/capabilities/backups/contract/backup-catalogue.ts";
-import { sampleWorkload } from "../../support/dashboard/sample-messages.ts";
+import { type BackupList, backupListPath } from "#capabilities/backups/contract/backup-catalogue.ts";
+import { sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 
 const hourMs = 3_600_000;

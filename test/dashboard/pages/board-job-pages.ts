@@ -1,13 +1,13 @@
 /** The pages of BoardJobs, with the job `water`. */
-import type { BoardJob } from "../../../src/capabilities/board-jobs/contract/board-job.ts";
-import { buildRunTable } from "../../../src/capabilities/board-jobs/contract/run-table.ts";
+import type { BoardJob } from "#capabilities/board-jobs/contract/board-job.ts";
+import { buildRunTable } from "#capabilities/board-jobs/contract/run-table.ts";
 import {
   isSampleOnline,
   jobsPath,
   makeJob,
   sampleJobStatus,
   sampleReports,
-} from "../../support/capabilities/board-jobs/sample-results.ts";
+} from "#test/support/capabilities/board-jobs/sample-results.ts";
 import type { ListedPage } from "../every-page.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 

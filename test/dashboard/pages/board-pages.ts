@@ -1,10 +1,10 @@
 /** The pages of a board, of devices and of access, with their data. */
 import type { Page } from "playwright-core";
-import { tokenSecret } from "../../../src/api/board-token.ts";
-import { accessGrants, buildGrant } from "../../../src/protocol/access/account-grants.ts";
-import { buildBindingsPath } from "../../../src/protocol/access/bindings.ts";
-import type { BoardHardware } from "../../../src/protocol/board-hardware.ts";
-import { deviceNameAnnotation, deviceSecretPrefix, deviceSecretType } from "../../../src/protocol/dashboard-sign-in.ts";
+import { tokenSecret } from "#api/board-token.ts";
+import { accessGrants, buildGrant } from "#protocol/access/account-grants.ts";
+import { buildBindingsPath } from "#protocol/access/bindings.ts";
+import type { BoardHardware } from "#protocol/board-hardware.ts";
+import { deviceNameAnnotation, deviceSecretPrefix, deviceSecretType } from "#protocol/dashboard-sign-in.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 import { sampleMarks } from "../sample-charts.ts";
 

@@ -4,7 +4,7 @@ import {
   makeSettings,
   sampleKey,
   settingsPath,
-} from "../../support/capabilities/board-settings/sample-settings.ts";
+} from "#test/support/capabilities/board-settings/sample-settings.ts";
 import type { ListedPage } from "../every-page.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 

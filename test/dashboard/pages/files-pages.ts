@@ -1,7 +1,7 @@
 /** The claim `shop/data`, whose files are in a real directory. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { benchClaim } from "../../support/capabilities/volumes/linux/files-bench.ts";
+import { benchClaim } from "#test/support/capabilities/volumes/linux/files-bench.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 
 export const filesHash = "#/storage/shop/data/files";

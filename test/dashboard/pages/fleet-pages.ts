@@ -1,7 +1,7 @@
 /** The data of the pages about the fleet as a whole, its network and its problems. */
 
-import { type Overview, overviewPath } from "../../../src/protocol/telemetry/overview.ts";
-import { samplePod, sampleStatus, sampleWorkload } from "../../support/dashboard/sample-messages.ts";
+import { type Overview, overviewPath } from "#protocol/telemetry/overview.ts";
+import { samplePod, sampleStatus, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 import { longName } from "./history-pages.ts";
 

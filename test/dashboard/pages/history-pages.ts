@@ -1,8 +1,8 @@
 /** A night with troubles, for the timelines. */
 
-import type { HistoryDraft } from "../../../src/capabilities/history/contract/draft.ts";
-import { historyPath } from "../../../src/capabilities/history/contract/read-history.ts";
-import { waitUntil } from "../../lab/wait-until.ts";
+import type { HistoryDraft } from "#capabilities/history/contract/draft.ts";
+import { historyPath } from "#capabilities/history/contract/read-history.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 
 const minutes = 60_000;

@@ -1,7 +1,7 @@
 /** The data of the pages about images, their updates, and alerts. */
 import type { Page } from "playwright-core";
-import { loadedImageName } from "../../../src/api/rules/images/pod-images.ts";
-import { samplePod, sampleWorkload } from "../../support/dashboard/sample-messages.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import { samplePod, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 
 const bramble = "/apis/bramble.io/v1";

@@ -3,9 +3,9 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { administrator } from "../../support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../support/cli/bramble-command.ts";
-import { samplePod, sampleWorkload } from "../../support/dashboard/sample-messages.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { samplePod, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 
 export const handbookHash = "#/applications/default/compose/handbook";

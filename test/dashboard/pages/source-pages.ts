@@ -1,6 +1,6 @@
 /** ManifestSources and an application from git, as a leader would have written them. */
 import type { Page } from "playwright-core";
-import { sampleWorkload } from "../../support/dashboard/sample-messages.ts";
+import { sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import { readEditorText } from "../editor-text.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 

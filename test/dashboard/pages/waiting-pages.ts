@@ -1,6 +1,6 @@
 /** The waiting list, with twins, a full list and an open form. */
 import type { Page } from "playwright-core";
-import { type WaitingList, waitingListPath } from "../../../src/protocol/waiting-boards.ts";
+import { type WaitingList, waitingListPath } from "#protocol/waiting-boards.ts";
 
 const board = {
   token: "abcdef",

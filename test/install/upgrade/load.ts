@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { runTool } from "../../../scripts/releasing/run-tool.ts";
-import { waitUntil } from "../../lab/wait-until.ts";
+import { runTool } from "#scripts/releasing/run-tool.ts";
+import { waitUntil } from "#test/lab/wait-until.ts";
 import { type DebianRoot, onLan } from "../debian-root.ts";
 
 /** A DaemonSet, or a Deployment of one pod on `board`. */

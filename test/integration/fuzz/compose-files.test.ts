@@ -3,9 +3,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "vitest";
 import { parse } from "yaml";
-import { ComposeError } from "../../../src/capabilities/compose/contract/notes.ts";
-import { converted, type TestFiles } from "../../support/capabilities/compose/contract/converted.ts";
-import { fuzz, fuzzTimeout, mutateBytes, mutateValue, outcomeOf, pick } from "../../support/fuzz.ts";
+import { ComposeError } from "#capabilities/compose/contract/notes.ts";
+import { converted, type TestFiles } from "#test/support/capabilities/compose/contract/converted.ts";
+import { fuzz, fuzzTimeout, mutateBytes, mutateValue, outcomeOf, pick } from "#test/support/fuzz.ts";
 
 const compose = readFileSync(join(import.meta.dirname, "sample.compose.yaml"), "utf8");
 const sample = {

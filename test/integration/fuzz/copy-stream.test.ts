@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { expect, it } from "vitest";
-import { CopyError } from "../../../src/capabilities/volumes/board/transfer/copy-error.ts";
-import { ByteReader, MessageWriter, readMessages } from "../../../src/capabilities/volumes/board/transfer/frames.ts";
-import type { Message } from "../../../src/capabilities/volumes/board/transfer/messages.ts";
-import { copyFixture } from "../../support/capabilities/volumes/linux/copier/copy-fixture.ts";
-import { fuzz, fuzzTimeout, inChunks, mutateBytes, mutateValue, outcomeOf, pick } from "../../support/fuzz.ts";
+import { CopyError } from "#capabilities/volumes/board/transfer/copy-error.ts";
+import { ByteReader, MessageWriter, readMessages } from "#capabilities/volumes/board/transfer/frames.ts";
+import type { Message } from "#capabilities/volumes/board/transfer/messages.ts";
+import { copyFixture } from "#test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
+import { fuzz, fuzzTimeout, inChunks, mutateBytes, mutateValue, outcomeOf, pick } from "#test/support/fuzz.ts";
 
 const greeting = Buffer.from("bramble-copy\x01");
 const owner = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };

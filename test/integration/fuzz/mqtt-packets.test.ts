@@ -3,18 +3,18 @@
 import { duplexPair } from "node:stream";
 import { generate, type Packet } from "mqtt-packet";
 import { expect, it, onTestFinished } from "vitest";
-import { PacketReader } from "../../../src/dashboard/link/mqtt-packets.ts";
-import { type LogFields, type Logger, silentLogger } from "../../../src/lib/logger.ts";
-import type { Random } from "../../../src/lib/random.ts";
-import { boardClientId } from "../../../src/platform/mqtt/access.ts";
-import { PacketMeter } from "../../../src/platform/mqtt/packet-meter.ts";
-import { encodePublishPacket, takeMessages } from "../../../src/platform/mqtt/publish-packet.ts";
-import { subscriptionAuthorizer } from "../../../src/platform/mqtt/telemetry/authorize-subscription.ts";
-import { ReaderConnection } from "../../../src/platform/mqtt/telemetry/reader-connection.ts";
-import { downFilter, nodeTopic } from "../../../src/platform/mqtt/topics.ts";
-import { fuzz, fuzzTimeout, inChunks, mutateBytes, outcomeOf, pick } from "../../support/fuzz.ts";
-import { VirtualClock } from "../../support/lib/virtual-clock.ts";
-import { TestFleet } from "../../support/platform/mqtt/test-fleet.ts";
+import { PacketReader } from "#dashboard/link/mqtt-packets.ts";
+import { type LogFields, type Logger, silentLogger } from "#lib/logger.ts";
+import type { Random } from "#lib/random.ts";
+import { boardClientId } from "#platform/mqtt/access.ts";
+import { PacketMeter } from "#platform/mqtt/packet-meter.ts";
+import { encodePublishPacket, takeMessages } from "#platform/mqtt/publish-packet.ts";
+import { subscriptionAuthorizer } from "#platform/mqtt/telemetry/authorize-subscription.ts";
+import { ReaderConnection } from "#platform/mqtt/telemetry/reader-connection.ts";
+import { downFilter, nodeTopic } from "#platform/mqtt/topics.ts";
+import { fuzz, fuzzTimeout, inChunks, mutateBytes, outcomeOf, pick } from "#test/support/fuzz.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 
 const publish = (topic: string, qos: 0 | 1 | 2 = 0): Packet => ({
   cmd: "publish",

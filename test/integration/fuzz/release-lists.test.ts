@@ -1,16 +1,11 @@
 /** Damaged lists, signatures and keys of releases. */
 import { expect, it } from "vitest";
-import { compareVersions } from "../../../src/api/release-version.ts";
-import {
-  generateKey,
-  parsePublicKey,
-  parseSecretKey,
-  signContent,
-} from "../../../src/capabilities/upgrades/board/minisign.ts";
-import { verifyRelease } from "../../../src/capabilities/upgrades/board/verify-release.ts";
-import { UsageError } from "../../../src/lib/errors.ts";
-import type { Random } from "../../../src/lib/random.ts";
-import { fuzz, fuzzTimeout, mutateBytes, mutateValue, outcomeOf, pick } from "../../support/fuzz.ts";
+import { compareVersions } from "#api/release-version.ts";
+import { generateKey, parsePublicKey, parseSecretKey, signContent } from "#capabilities/upgrades/board/minisign.ts";
+import { verifyRelease } from "#capabilities/upgrades/board/verify-release.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { Random } from "#lib/random.ts";
+import { fuzz, fuzzTimeout, mutateBytes, mutateValue, outcomeOf, pick } from "#test/support/fuzz.ts";
 
 const { publicKey, publicFile, secretFile } = generateKey();
 const secretKey = parseSecretKey(secretFile);

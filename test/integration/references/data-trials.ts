@@ -1,10 +1,10 @@
 /** Tries the references of claims, sources and events, and the kinds that users cannot write. */
 import { expect } from "vitest";
-import { claimRestoreController } from "../../../src/capabilities/backups/leader/restore-controller.ts";
-import { SharedInformers } from "../../../src/client/shared-informers.ts";
-import { runControllers } from "../../../src/controllers/start-controllers.ts";
-import { kindsRow, readReferenceTable } from "../../support/reference-table.ts";
-import type { Tenant, TwoNamespaces } from "../../support/two-namespaces.ts";
+import { claimRestoreController } from "#capabilities/backups/leader/restore-controller.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { kindsRow, readReferenceTable } from "#test/support/reference-table.ts";
+import type { Tenant, TwoNamespaces } from "#test/support/two-namespaces.ts";
 import { annotated, expectRefused, pod, type Trials } from "./trial.ts";
 
 const claimKind = "PersistentVolumeClaim";

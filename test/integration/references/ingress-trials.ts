@@ -1,9 +1,9 @@
 /** Tries the references of Ingresses. */
 import { expect } from "vitest";
-import { IngressView } from "../../../src/capabilities/ingress/board/ingress-view.ts";
-import { ingressHosts } from "../../../src/capabilities/ingress/contract/host-owners.ts";
-import type { SmallFleet } from "../../support/boards/small-fleet.ts";
-import { aRule } from "../../support/capabilities/ingress/contract/ingresses.ts";
+import { IngressView } from "#capabilities/ingress/board/ingress-view.ts";
+import { ingressHosts } from "#capabilities/ingress/contract/host-owners.ts";
+import type { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
 import { annotated, expectRefused, service, type Trials } from "./trial.ts";
 
 const host = "shop.example";

@@ -1,7 +1,7 @@
 /** Trials of the row about Compose networks. */
 import { expect } from "vitest";
-import { converted } from "../../support/capabilities/compose/contract/converted.ts";
-import type { Tenant } from "../../support/two-namespaces.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
+import type { Tenant } from "#test/support/two-namespaces.ts";
 import { annotated, expectRefused, type Trials } from "./trial.ts";
 
 const grantKey = "bramble.io/granted-networks";

@@ -1,9 +1,9 @@
 /** Tries the references of pods and workloads. */
 import { expect } from "vitest";
-import { podSchema } from "../../../src/api/kinds/pod.ts";
-import { readEngineAdditions } from "../../../src/capabilities/compose/board/engine-settings.ts";
-import { apiPlugins } from "../../../src/daemon/lists/api-plugins.ts";
-import { readReferenceTable } from "../../support/reference-table.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { readEngineAdditions } from "#capabilities/compose/board/engine-settings.ts";
+import { apiPlugins } from "#daemon/lists/api-plugins.ts";
+import { readReferenceTable } from "#test/support/reference-table.ts";
 import { annotated, deployment, expectRefused, pod, service, type Trials } from "./trial.ts";
 
 const onBoard = { nodeName: "b1" };

@@ -1,8 +1,8 @@
 /** Tries the references of Services and NetworkPolicies. */
 import { expect } from "vitest";
-import { serviceRecords } from "../../../src/capabilities/names/board/service-records.ts";
-import { aService } from "../../support/capabilities/names/board/services.ts";
-import type { Tenant, TwoNamespaces } from "../../support/two-namespaces.ts";
+import { serviceRecords } from "#capabilities/names/board/service-records.ts";
+import { aService } from "#test/support/capabilities/names/board/services.ts";
+import type { Tenant, TwoNamespaces } from "#test/support/two-namespaces.ts";
 import { annotated, expectRefused, pod, service, type Trials } from "./trial.ts";
 
 const withPorts = (...ports: readonly number[]) => ({ ports: ports.map((port) => ({ name: `p${port}`, port })) });

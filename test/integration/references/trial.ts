@@ -1,7 +1,7 @@
 /** The parts that the trials of the table's rows share. */
 import { expect } from "vitest";
-import type { LooseReply } from "../../support/apiserver/test-api.ts";
-import type { TwoNamespaces } from "../../support/two-namespaces.ts";
+import type { LooseReply } from "#test/support/apiserver/test-api.ts";
+import type { TwoNamespaces } from "#test/support/two-namespaces.ts";
 
 /** Trials by the title of their row. Each gets a new fleet. */
 export type Trials = Readonly<Record<string, (namespaces: TwoNamespaces) => Promise<void>>>;

@@ -1,6 +1,6 @@
 /** Upgrades and reboots under random faults. `SimulatedFleet.onRestart` checks who may restart beside whom. */
 import { expect, it } from "vitest";
-import { repetitions } from "../../support/repetitions.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { flaws } from "./simulated-board.ts";
 import { SimulatedFleet } from "./simulated-fleet.ts";
 

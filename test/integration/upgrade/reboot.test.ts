@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { findRebootProblem } from "../../../src/capabilities/upgrades/leader/upgrades-telemetry.ts";
+import { findRebootProblem } from "#capabilities/upgrades/leader/upgrades-telemetry.ts";
 import { SimulatedFleet } from "./simulated-fleet.ts";
 
 const order = ({ restarts }: SimulatedFleet) => restarts.map(({ board }) => board).join(" ");

@@ -1,13 +1,13 @@
 /** A board with the real part `upgrade`. Its slots, starter, link and downloads are a model, in steps of one second. */
 
-import { FollowedOrders } from "../../../src/capabilities/upgrades/board/followed-orders.ts";
-import type { FoundSlots, Installed, Slots } from "../../../src/capabilities/upgrades/board/ports.ts";
-import type { UpgradeReport } from "../../../src/capabilities/upgrades/contract/board-report.ts";
-import type { KeyList } from "../../../src/capabilities/upgrades/contract/key-list.ts";
-import type { UpgradeTarget } from "../../../src/capabilities/upgrades/contract/orders.ts";
-import { silentLogger } from "../../../src/lib/logger.ts";
-import type { Fault, HealthRow } from "../../../src/lib/parts/fault.ts";
-import type { SliceObject } from "../../../src/protocol/board-link.ts";
+import { FollowedOrders } from "#capabilities/upgrades/board/followed-orders.ts";
+import type { FoundSlots, Installed, Slots } from "#capabilities/upgrades/board/ports.ts";
+import type { UpgradeReport } from "#capabilities/upgrades/contract/board-report.ts";
+import type { KeyList } from "#capabilities/upgrades/contract/key-list.ts";
+import type { UpgradeTarget } from "#capabilities/upgrades/contract/orders.ts";
+import { silentLogger } from "#lib/logger.ts";
+import type { Fault, HealthRow } from "#lib/parts/fault.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 
 export const flaws = ["exits", "hangs", "crashesLate", "hasFault", "isDeaf", "findsNoSlots", "doesNotRun"] as const;
 /** Only a system can lose a pod or its engine. */

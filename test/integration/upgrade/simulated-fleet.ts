@@ -1,32 +1,24 @@
 /** Simulated boards under the real planner of upgrades and reboots, with late messages and changing leaders. */
 import { expect } from "vitest";
-import type { Node } from "../../../src/api/kinds/node.ts";
-import type { ApiObject } from "../../../src/api/meta/object-meta.ts";
-import type { Resource } from "../../../src/api/resource.ts";
-import {
-  type RolloutPolicy,
-  rolloutPolicyResource,
-} from "../../../src/capabilities/rollouts/contract/rollout-policy.ts";
-import {
-  generateKey,
-  parseSecretKey,
-  type SecretKey,
-  signContent,
-} from "../../../src/capabilities/upgrades/board/minisign.ts";
-import { upgradeAnnotation } from "../../../src/capabilities/upgrades/contract/board-report.ts";
-import { type Reboot, rebootResource } from "../../../src/capabilities/upgrades/contract/reboot.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { type RolloutPolicy, rolloutPolicyResource } from "#capabilities/rollouts/contract/rollout-policy.ts";
+import { generateKey, parseSecretKey, type SecretKey, signContent } from "#capabilities/upgrades/board/minisign.ts";
+import { upgradeAnnotation } from "#capabilities/upgrades/contract/board-report.ts";
+import { type Reboot, rebootResource } from "#capabilities/upgrades/contract/reboot.ts";
 import {
   type KeyChange,
   type ReleaseTrust,
   releaseTrustResource,
-} from "../../../src/capabilities/upgrades/contract/release-trust.ts";
-import { type Steering, upgradeControlPatch } from "../../../src/capabilities/upgrades/contract/steering.ts";
-import { type Upgrade, upgradeResource } from "../../../src/capabilities/upgrades/contract/upgrade.ts";
-import { buildBoardOrders, fileToKeep } from "../../../src/capabilities/upgrades/leader/board-orders.ts";
-import { planRestarts } from "../../../src/capabilities/upgrades/leader/plan-restarts.ts";
-import { type Random, seededRandom } from "../../../src/lib/random.ts";
-import { Stopwatches } from "../../../src/lib/stopwatches.ts";
-import { makeNode } from "../../support/client/objects.ts";
+} from "#capabilities/upgrades/contract/release-trust.ts";
+import { type Steering, upgradeControlPatch } from "#capabilities/upgrades/contract/steering.ts";
+import { type Upgrade, upgradeResource } from "#capabilities/upgrades/contract/upgrade.ts";
+import { buildBoardOrders, fileToKeep } from "#capabilities/upgrades/leader/board-orders.ts";
+import { planRestarts } from "#capabilities/upgrades/leader/plan-restarts.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
+import { Stopwatches } from "#lib/stopwatches.ts";
+import { makeNode } from "#test/support/client/objects.ts";
 import { type Flaw, SimulatedBoard } from "./simulated-board.ts";
 
 export const newKey = () => parseSecretKey(generateKey().secretFile);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import type { UpgradeTarget } from "../../../src/capabilities/upgrades/contract/orders.ts";
-import { releaseImages } from "../../../src/capabilities/upgrades/leader/release-images.ts";
-import { findUpgradeProblem } from "../../../src/capabilities/upgrades/leader/upgrades-telemetry.ts";
+import type { UpgradeTarget } from "#capabilities/upgrades/contract/orders.ts";
+import { releaseImages } from "#capabilities/upgrades/leader/release-images.ts";
+import { findUpgradeProblem } from "#capabilities/upgrades/leader/upgrades-telemetry.ts";
 import type { Flaw } from "./simulated-board.ts";
 import { keyChange, newKey, ownerKey, SimulatedFleet, signedRelease } from "./simulated-fleet.ts";
 

@@ -1,7 +1,8 @@
 /** Collects what the containers of a project observe, in words that do not depend on the run. */
-import { busyboxPath } from "../../../scripts/write-image.ts";
-import { quoteForShell } from "../../../src/lib/quote-for-shell.ts";
-import { runCommand } from "../../../src/platform/host/run-command.ts";
+
+import { quoteForShell } from "#lib/quote-for-shell.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { busyboxPath } from "#scripts/write-image.ts";
 import type { Lab } from "../lab.ts";
 import { listParts } from "./pack-pairs.ts";
 import { probeScript } from "./probe-images.ts";

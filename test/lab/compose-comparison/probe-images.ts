@@ -1,7 +1,7 @@
 /** The images of the comparison's projects. Both run `probe.sh`. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { busyboxFiles, type ImageFile, ownArchitecture, writeImage } from "../../../scripts/write-image.ts";
+import { busyboxFiles, type ImageFile, ownArchitecture, writeImage } from "#scripts/write-image.ts";
 import type { Lab } from "../lab.ts";
 import { labDirectory } from "../lab-names.ts";
 

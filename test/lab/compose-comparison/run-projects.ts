@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { CommandError, runLongCommand } from "../../../src/platform/host/run-command.ts";
+import { CommandError, runLongCommand } from "#platform/host/run-command.ts";
 import type { Lab } from "../lab.ts";
 import { enterBoard } from "../lab-board.ts";
 import { cgroupOf, labDirectory } from "../lab-names.ts";

@@ -1,7 +1,7 @@
 /** The owner of a lab, who is signed in to its dashboard and whose clicks are counted. */
 import type { Page } from "playwright-core";
 import { expect } from "vitest";
-import { type Browser, signIn, violations, type WatchedPage } from "../../dashboard/browser.ts";
+import { type Browser, signIn, violations, type WatchedPage } from "#test/dashboard/browser.ts";
 import type { Lab } from "../lab.ts";
 import { brambleProgram, runOn } from "../lab-board.ts";
 import { boardPaths } from "../lab-names.ts";

@@ -1,8 +1,8 @@
 /** Adding a git repository in the dashboard. A real git server listens on the machine's end of the lab's LAN. */
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { openView } from "../../dashboard/open-view.ts";
-import { type GitServer, openGitServer } from "../../support/git-server.ts";
+import { openView } from "#test/dashboard/open-view.ts";
+import { type GitServer, openGitServer } from "#test/support/git-server.ts";
 import { uplinkAddress } from "../lab-names.ts";
 import type { Owner } from "./owner.ts";
 

@@ -1,7 +1,7 @@
 /** The one image of the shop's three services, from this machine's PostgreSQL, Mosquitto and busybox. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ownArchitecture, writeImage } from "../../../scripts/write-image.ts";
+import { ownArchitecture, writeImage } from "#scripts/write-image.ts";
 import { mosquittoPrograms } from "../mosquitto-image.ts";
 import { postgresFiles } from "../postgres-image.ts";
 

@@ -5,7 +5,7 @@
 import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { runLongCommand } from "../../../src/platform/host/run-command.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
 import type { Lab } from "../lab.ts";
 import { dockerOf, runOn } from "../lab-board.ts";
 import { makeBuild, ownBuild, programOf } from "../lab-builds.ts";

@@ -1,6 +1,6 @@
 /** An application is listed, stopped, started and deleted by its name. */
 import { expect } from "vitest";
-import { changeFiles } from "../../support/git-server.ts";
+import { changeFiles } from "#test/support/git-server.ts";
 import type { Lab } from "../lab.ts";
 import { addLabUser } from "../lab-user.ts";
 import { eventually } from "../wait-until.ts";

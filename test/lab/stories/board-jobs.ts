@@ -1,7 +1,7 @@
 /** A job runs once on each board, with that board's values. A bad version stops after its first board. */
 import { expect } from "vitest";
-import { boardJobResource } from "../../../src/capabilities/board-jobs/contract/board-job.ts";
-import { listBoardsIn } from "../../../src/capabilities/board-jobs/contract/board-job-status.ts";
+import { boardJobResource } from "#capabilities/board-jobs/contract/board-job.ts";
+import { listBoardsIn } from "#capabilities/board-jobs/contract/board-job-status.ts";
 import { readRunTable, sampleBoardJob } from "../board-job-runs.ts";
 import type { Lab } from "../lab.ts";
 import { addLabUser } from "../lab-user.ts";

@@ -1,6 +1,6 @@
 /** Boards get an SSH key in stages, beside the owner's own. Two objects that disagree change nothing. */
 import { expect } from "vitest";
-import { sampleKey } from "../../support/capabilities/board-settings/sample-settings.ts";
+import { sampleKey } from "#test/support/capabilities/board-settings/sample-settings.ts";
 import { addBoardUser, settingsOf } from "../board-settings-user.ts";
 import type { Lab } from "../lab.ts";
 import { eventually } from "../wait-until.ts";

@@ -1,7 +1,7 @@
 /** A Compose project runs with its files, its services find each other, and `down` ends it. One is written for a fleet. */
 
 import { expect } from "vitest";
-import { changeFiles } from "../../support/git-server.ts";
+import { changeFiles } from "#test/support/git-server.ts";
 import type { Lab } from "../lab.ts";
 import { addLabUser } from "../lab-user.ts";
 import { eventually } from "../wait-until.ts";

@@ -2,7 +2,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { Visitor } from "../../dashboard/running-demo.ts";
+import { Visitor } from "#test/dashboard/running-demo.ts";
 import type { Lab } from "../lab.ts";
 
 export async function demoStory(lab: Lab): Promise<void> {

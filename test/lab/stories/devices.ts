@@ -1,7 +1,7 @@
 /** A pod waits for its device, and runs on the board where that is plugged in. */
 
 import { expect } from "vitest";
-import { podResource } from "../../../src/api/kinds/pod.ts";
+import { podResource } from "#api/kinds/pod.ts";
 import type { Lab } from "../lab.ts";
 import { addLabUser } from "../lab-user.ts";
 import { sampleWorkload } from "../sample-manifests.ts";

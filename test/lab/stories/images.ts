@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { dockerArchive, file, makeImage, shellLayer } from "../../support/capabilities/images/board/made-image.ts";
+import { dockerArchive, file, makeImage, shellLayer } from "#test/support/capabilities/images/board/made-image.ts";
 import type { Lab } from "../lab.ts";
 import { addLabUser } from "../lab-user.ts";
 import { sampleWorkload } from "../sample-manifests.ts";

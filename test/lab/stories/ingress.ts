@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { expect } from "vitest";
-import { runCommand } from "../../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import type { Lab } from "../lab.ts";
 import { addLabUser } from "../lab-user.ts";
 import { sampleService, sampleWorkload } from "../sample-manifests.ts";

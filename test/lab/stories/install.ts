@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { changeFiles } from "../../support/git-server.ts";
+import { changeFiles } from "#test/support/git-server.ts";
 import type { Lab } from "../lab.ts";
 import { brambleOf, installBuild, powerOn, runOn, startBramble } from "../lab-board.ts";
 import { ownBuild } from "../lab-builds.ts";

@@ -4,7 +4,7 @@
  */
 
 import { expect } from "vitest";
-import { rolloutStateResource } from "../../../src/capabilities/rollouts/contract/rollout-state.ts";
+import { rolloutStateResource } from "#capabilities/rollouts/contract/rollout-state.ts";
 import type { Lab } from "../lab.ts";
 import { addLabUser } from "../lab-user.ts";
 import { sampleWorkload } from "../sample-manifests.ts";

@@ -1,10 +1,10 @@
 /** PostgreSQL's board loses its power. The standby takes over, and lacks no row that is older than its copy was said to be. */
 import { expect } from "vitest";
-import { isNodeReady, nodeResource } from "../../../src/api/kinds/node.ts";
-import { persistentVolumeClaimResource } from "../../../src/api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../src/api/kinds/pod.ts";
-import { standbyResource } from "../../../src/capabilities/sites/contract/standby.ts";
-import { overviewPath, overviewSchema } from "../../../src/protocol/telemetry/overview.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { standbyResource } from "#capabilities/sites/contract/standby.ts";
+import { overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import { FleetApi } from "../fleet-api.ts";
 import type { Lab } from "../lab.ts";
 import { buildPostgres, compareWithLedger, loadPostgres } from "../lab-postgres.ts";

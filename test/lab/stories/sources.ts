@@ -1,7 +1,7 @@
 /** The fleet follows a git repository: it runs the first commit, and then the next. */
 
 import { expect } from "vitest";
-import { podResource } from "../../../src/api/kinds/pod.ts";
+import { podResource } from "#api/kinds/pod.ts";
 import type { Lab } from "../lab.ts";
 import { addLabSource } from "../lab-source.ts";
 import { addLabUser } from "../lab-user.ts";

@@ -1,8 +1,8 @@
 /** A voter is stolen. The fleet lists what it had, until the user has changed that, and no undo brings it back. The board does not return. */
 
 import { expect } from "vitest";
-import { configMapResource } from "../../../src/api/kinds/config-map.ts";
-import { lostBoardNoteName } from "../../../src/capabilities/theft/contract/lost-board-note.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { lostBoardNoteName } from "#capabilities/theft/contract/lost-board-note.ts";
 import type { Lab } from "../lab.ts";
 import { addLabUser } from "../lab-user.ts";
 import { leaderOf } from "../leader.ts";

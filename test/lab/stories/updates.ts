@@ -1,8 +1,8 @@
 /** A patch release in a private registry replaces the running version by itself. A major release is only reported. */
 
 import { expect } from "vitest";
-import { file, makeImage, shellLayer } from "../../support/capabilities/images/board/made-image.ts";
-import { registryPassword, startDockerRegistry } from "../../support/docker-registry.ts";
+import { file, makeImage, shellLayer } from "#test/support/capabilities/images/board/made-image.ts";
+import { registryPassword, startDockerRegistry } from "#test/support/docker-registry.ts";
 import type { Lab } from "../lab.ts";
 import { uplinkAddress } from "../lab-names.ts";
 import { trustRegistry } from "../lab-registry.ts";

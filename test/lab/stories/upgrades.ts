@@ -3,7 +3,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { restartCount } from "../../../src/api/kinds/pod.ts";
+import { restartCount } from "#api/kinds/pod.ts";
 import type { Lab } from "../lab.ts";
 import { writeProgram } from "../lab-package.ts";
 import { addLabUser } from "../lab-user.ts";

@@ -5,9 +5,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { nodeResource } from "../../../src/api/kinds/node.ts";
-import type { Pod } from "../../../src/api/kinds/pod.ts";
-import { volumeReportOf } from "../../../src/capabilities/volumes/contract/volume-report.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { volumeReportOf } from "#capabilities/volumes/contract/volume-report.ts";
 import type { Lab } from "../lab.ts";
 import { addLabUser } from "../lab-user.ts";
 import { sampleWorkload } from "../sample-manifests.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { repetitions } from "../../support/repetitions.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
 import { simulateMonth, type Tampering } from "./simulate-month.ts";
 

@@ -1,7 +1,7 @@
 /** Judges a simulated month from outside: by the containers that really started, and by what reached the board's disk. */
-import type { NextTime } from "../../../src/capabilities/board-jobs/board/local-times.ts";
-import type { JobRecord } from "../../../src/capabilities/board-jobs/board/record.ts";
-import { jobReportSchema, type Run } from "../../../src/capabilities/board-jobs/contract/run.ts";
+import type { NextTime } from "#capabilities/board-jobs/board/local-times.ts";
+import type { JobRecord } from "#capabilities/board-jobs/board/record.ts";
+import { jobReportSchema, type Run } from "#capabilities/board-jobs/contract/run.ts";
 import type { Sightings } from "../sometimes.ts";
 
 /** What the judge reads of the simulated world. */

@@ -1,18 +1,18 @@
 /** A month of one scheduled BoardJob on a board that loses its link, its power and the date. The planner and the record are real. */
-import { parseCronSchedule } from "../../../src/api/kinds/batch/cron-schedule.ts";
-import { formatTime } from "../../../src/api/meta/time.ts";
-import { runtimeTimeZone, type TimeZone } from "../../../src/api/rules/cron-job/time-zone.ts";
-import { localTimes } from "../../../src/capabilities/board-jobs/board/local-times.ts";
-import { needsSaving, planJob } from "../../../src/capabilities/board-jobs/board/plan.ts";
+import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { runtimeTimeZone, type TimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { localTimes } from "#capabilities/board-jobs/board/local-times.ts";
+import { needsSaving, planJob } from "#capabilities/board-jobs/board/plan.ts";
 import {
   emptyRecord,
   endRun,
   findRunning,
   type JobRecord,
   recordSchema,
-} from "../../../src/capabilities/board-jobs/board/record.ts";
-import { assert } from "../../../src/lib/assert.ts";
-import { type Random, seededRandom } from "../../../src/lib/random.ts";
+} from "#capabilities/board-jobs/board/record.ts";
+import { assert } from "#lib/assert.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
 import type { Sightings } from "../sometimes.ts";
 import { MonthJudge } from "./month-judge.ts";
 

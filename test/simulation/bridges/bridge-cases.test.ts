@@ -1,9 +1,9 @@
 /** Single faults of a destination, with the values that must hold for each. */
 import { crc32 } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import type { ForwarderSettings } from "../../../src/capabilities/bridges/board/forwarder.ts";
-import { noDrops } from "../../../src/protocol/telemetry/bridge-figures.ts";
-import { repetitions } from "../../support/repetitions.ts";
+import type { ForwarderSettings } from "#capabilities/bridges/board/forwarder.ts";
+import { noDrops } from "#protocol/telemetry/bridge-figures.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { SimulatedBridge } from "./simulated-bridge.ts";
 import type { Answer } from "./simulated-destination.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from "vitest";
-import { ParkedMessages } from "../../../src/capabilities/bridges/linux/queue/parked-messages.ts";
-import { repetitions } from "../../support/repetitions.ts";
+import { ParkedMessages } from "#capabilities/bridges/linux/queue/parked-messages.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
 import { simulateBridge } from "./simulate-bridge.ts";
 

@@ -4,8 +4,8 @@
  */
 import assert from "node:assert/strict";
 import { vi } from "vitest";
-import { BacklogLane } from "../../../src/capabilities/bridges/linux/destination/backlog-lane.ts";
-import type { Random } from "../../../src/lib/random.ts";
+import { BacklogLane } from "#capabilities/bridges/linux/destination/backlog-lane.ts";
+import type { Random } from "#lib/random.ts";
 import { Sightings } from "../sometimes.ts";
 import { SimulatedBridge } from "./simulated-bridge.ts";
 import type { Answer } from "./simulated-destination.ts";

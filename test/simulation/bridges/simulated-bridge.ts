@@ -1,11 +1,11 @@
 /** A bridge's real forwarder in virtual time, on disks that tear their writes at a power cut and can be full. */
 import { basename } from "node:path";
-import type { BridgeMessage, Forwarder, ForwarderSettings } from "../../../src/capabilities/bridges/board/forwarder.ts";
-import { openForwarder } from "../../../src/capabilities/bridges/linux/open-forwarder.ts";
-import { silentLogger } from "../../../src/lib/logger.ts";
-import { type Random, seededRandom } from "../../../src/lib/random.ts";
-import { type BridgeFigures, bridgeFiguresSchema } from "../../../src/protocol/telemetry/bridge-figures.ts";
-import { DiskFullError } from "../../../src/replication/ports.ts";
+import type { BridgeMessage, Forwarder, ForwarderSettings } from "#capabilities/bridges/board/forwarder.ts";
+import { openForwarder } from "#capabilities/bridges/linux/open-forwarder.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
+import { type BridgeFigures, bridgeFiguresSchema } from "#protocol/telemetry/bridge-figures.ts";
+import { DiskFullError } from "#replication/ports.ts";
 import { FaultDisk, type Platter } from "../fault-disk.ts";
 import { ProcessClock } from "../process-clock.ts";
 import { settled, VirtualTime } from "../virtual-time.ts";

@@ -3,9 +3,9 @@
  * may: the standby takes over whenever it misses the holder, which goes on until it learns of that.
  */
 import { setImmediate } from "node:timers/promises";
-import type { CopySettings } from "../../../src/capabilities/volumes/contract/copy-settings.ts";
-import type { Random } from "../../../src/lib/random.ts";
-import { VirtualClock } from "../../support/lib/virtual-clock.ts";
+import type { CopySettings } from "#capabilities/volumes/contract/copy-settings.ts";
+import type { Random } from "#lib/random.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { type LeaderView, SiteVolumes } from "./site-volume.ts";
 import { SiteWrites } from "./site-writes.ts";
 

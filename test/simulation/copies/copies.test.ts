@@ -1,10 +1,10 @@
 /** Power cuts, partitions, dead cards, moves and promotions at random: one writer, and no data deleted. */
 
 import { expect, it } from "vitest";
-import { type CopyPlan, oldDataName } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
-import { formatMoveReason } from "../../../src/capabilities/volumes/contract/operations/released-holds.ts";
-import { type Random, seededRandom } from "../../../src/lib/random.ts";
-import { repetitions } from "../../support/repetitions.ts";
+import { type CopyPlan, oldDataName } from "#capabilities/volumes/contract/copy-plan.ts";
+import { formatMoveReason } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
 import { CopyFleet } from "./copy-fleet.ts";
 import { directory, type SimulatedBoard } from "./simulated-board.ts";

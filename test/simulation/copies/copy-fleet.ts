@@ -3,23 +3,23 @@
  * Slices and reports are late at random.
  */
 import { setImmediate } from "node:timers/promises";
-import type { PersistentVolume } from "../../../src/api/kinds/persistent-volume.ts";
-import { boardLabel } from "../../../src/api/volume-names.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { boardLabel } from "#api/volume-names.ts";
 import {
   type CopyPlan,
   copyPlanAnnotation,
   explainUnusableVolume,
   type FormerBoard,
   listOtherBoardsInPlan,
-} from "../../../src/capabilities/volumes/contract/copy-plan.ts";
-import type { CopyReport } from "../../../src/capabilities/volumes/contract/copy-report.ts";
-import type { CopySettings } from "../../../src/capabilities/volumes/contract/copy-settings.ts";
-import { computeCopiedCondition } from "../../../src/capabilities/volumes/leader/copies/condition.ts";
-import type { CopyFacts } from "../../../src/capabilities/volumes/leader/copies/facts.ts";
-import { planCopies } from "../../../src/capabilities/volumes/leader/copies/plan.ts";
-import type { Random } from "../../../src/lib/random.ts";
-import { sameJson } from "../../../src/lib/same-json.ts";
-import { VirtualClock } from "../../support/lib/virtual-clock.ts";
+} from "#capabilities/volumes/contract/copy-plan.ts";
+import type { CopyReport } from "#capabilities/volumes/contract/copy-report.ts";
+import type { CopySettings } from "#capabilities/volumes/contract/copy-settings.ts";
+import { computeCopiedCondition } from "#capabilities/volumes/leader/copies/condition.ts";
+import type { CopyFacts } from "#capabilities/volumes/leader/copies/facts.ts";
+import { planCopies } from "#capabilities/volumes/leader/copies/plan.ts";
+import type { Random } from "#lib/random.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { Sightings } from "../sometimes.ts";
 import { directory, SimulatedBoard, volumeName } from "./simulated-board.ts";
 

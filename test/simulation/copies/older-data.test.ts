@@ -1,6 +1,6 @@
 /** A source whose data or plan goes back in time, with the boards' real code. The pod starts whatever its data is. */
 import { expect, it } from "vitest";
-import { seededRandom } from "../../../src/lib/random.ts";
+import { seededRandom } from "#lib/random.ts";
 import { CopyFleet } from "./copy-fleet.ts";
 import { directory, type SimulatedBoard } from "./simulated-board.ts";
 

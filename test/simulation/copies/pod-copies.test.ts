@@ -1,9 +1,9 @@
 /** The claims of one pod through power cuts, partitions, moves and promotions: one moment, and one board. */
 
 import { expect, it } from "vitest";
-import { formatMoveReason } from "../../../src/capabilities/volumes/contract/operations/released-holds.ts";
-import { type Random, seededRandom } from "../../../src/lib/random.ts";
-import { repetitions } from "../../support/repetitions.ts";
+import { formatMoveReason } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
 import { PodFleet } from "./pod-fleet.ts";
 

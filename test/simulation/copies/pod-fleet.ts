@@ -3,15 +3,15 @@
  * volume at a time, and the boards' real code. Slices and reports are late at random.
  */
 import { setImmediate } from "node:timers/promises";
-import type { PlannedVolume } from "../../../src/capabilities/volumes/board/copies/ports.ts";
-import type { CopyPlan } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
-import type { CopyReport } from "../../../src/capabilities/volumes/contract/copy-report.ts";
-import type { CopySettings } from "../../../src/capabilities/volumes/contract/copy-settings.ts";
-import { computeCopiedCondition } from "../../../src/capabilities/volumes/leader/copies/condition.ts";
-import type { CopyFacts } from "../../../src/capabilities/volumes/leader/copies/facts.ts";
-import { planCopies } from "../../../src/capabilities/volumes/leader/copies/plan.ts";
-import type { Random } from "../../../src/lib/random.ts";
-import { VirtualClock } from "../../support/lib/virtual-clock.ts";
+import type { PlannedVolume } from "#capabilities/volumes/board/copies/ports.ts";
+import type { CopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import type { CopyReport } from "#capabilities/volumes/contract/copy-report.ts";
+import type { CopySettings } from "#capabilities/volumes/contract/copy-settings.ts";
+import { computeCopiedCondition } from "#capabilities/volumes/leader/copies/condition.ts";
+import type { CopyFacts } from "#capabilities/volumes/leader/copies/facts.ts";
+import { planCopies } from "#capabilities/volumes/leader/copies/plan.ts";
+import type { Random } from "#lib/random.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { Sightings } from "../sometimes.ts";
 import { SimulatedBoard } from "./simulated-board.ts";
 

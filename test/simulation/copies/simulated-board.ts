@@ -1,25 +1,20 @@
 /** A board with the real code for copies, on a disk in memory. A directory is the list of the writes that it has. */
 
-import { BoardCopies, type BoardCopiesOptions } from "../../../src/capabilities/volumes/board/copies/board-copies.ts";
-import type { CopyFiles, Moment, VolumeRecord } from "../../../src/capabilities/volumes/board/copies/ports.ts";
+import { BoardCopies, type BoardCopiesOptions } from "#capabilities/volumes/board/copies/board-copies.ts";
+import type { CopyFiles, Moment, VolumeRecord } from "#capabilities/volumes/board/copies/ports.ts";
 import {
   DataPositions,
   type PositionFiles,
   type StoredPosition,
-} from "../../../src/capabilities/volumes/board/positions/data-positions.ts";
-import { CopyError } from "../../../src/capabilities/volumes/board/transfer/copy-error.ts";
-import type {
-  Agree,
-  CopyLink,
-  CopyState,
-  VolumeCopier,
-} from "../../../src/capabilities/volumes/board/transfer/ports.ts";
-import type { CopyPlan } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
-import { type Clock, delay } from "../../../src/lib/clock.ts";
-import { epochMs, fleetDate } from "../../../src/lib/dates.ts";
-import { silentLogger } from "../../../src/lib/logger.ts";
-import { type Random, seededRandom } from "../../../src/lib/random.ts";
-import { untilAborted } from "../../../src/lib/until-aborted.ts";
+} from "#capabilities/volumes/board/positions/data-positions.ts";
+import { CopyError } from "#capabilities/volumes/board/transfer/copy-error.ts";
+import type { Agree, CopyLink, CopyState, VolumeCopier } from "#capabilities/volumes/board/transfer/ports.ts";
+import type { CopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { epochMs, fleetDate } from "#lib/dates.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 
 export const volumeName = "pv";
 export const directory = "/volumes/pv";

@@ -2,23 +2,23 @@
  * The claims of a pod that has a standby: the leader's real planner and the boards' real code. The caller plays the
  * site and the pod, and decides when slices and reports arrive.
  */
-import type { Pod } from "../../../src/api/kinds/pod.ts";
-import { boardLabel } from "../../../src/api/volume-names.ts";
-import { ClaimsOfStandbys } from "../../../src/capabilities/volumes/board/claims-of-standbys.ts";
-import type { PlannedVolume } from "../../../src/capabilities/volumes/board/copies/ports.ts";
-import { type CopyPlan, copyPlanOrder, oldDataName } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
-import type { CopyReport } from "../../../src/capabilities/volumes/contract/copy-report.ts";
-import type { CopySettings } from "../../../src/capabilities/volumes/contract/copy-settings.ts";
-import type { ClaimLookup, SitePod } from "../../../src/capabilities/volumes/contract/standby-claims.ts";
-import type { StandbyRoles } from "../../../src/capabilities/volumes/contract/volume-additions.ts";
-import { isPodBeingAdopted } from "../../../src/capabilities/volumes/leader/copies/adoption.ts";
-import { computeCopiedCondition } from "../../../src/capabilities/volumes/leader/copies/condition.ts";
-import type { CopyFacts } from "../../../src/capabilities/volumes/leader/copies/facts.ts";
-import { planCopies } from "../../../src/capabilities/volumes/leader/copies/plan.ts";
-import type { Clock } from "../../../src/lib/clock.ts";
-import type { Random } from "../../../src/lib/random.ts";
-import { sameJson } from "../../../src/lib/same-json.ts";
-import { makeClaim, makePod, makeVolume } from "../../support/client/objects.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { ClaimsOfStandbys } from "#capabilities/volumes/board/claims-of-standbys.ts";
+import type { PlannedVolume } from "#capabilities/volumes/board/copies/ports.ts";
+import { type CopyPlan, copyPlanOrder, oldDataName } from "#capabilities/volumes/contract/copy-plan.ts";
+import type { CopyReport } from "#capabilities/volumes/contract/copy-report.ts";
+import type { CopySettings } from "#capabilities/volumes/contract/copy-settings.ts";
+import type { ClaimLookup, SitePod } from "#capabilities/volumes/contract/standby-claims.ts";
+import type { StandbyRoles } from "#capabilities/volumes/contract/volume-additions.ts";
+import { isPodBeingAdopted } from "#capabilities/volumes/leader/copies/adoption.ts";
+import { computeCopiedCondition } from "#capabilities/volumes/leader/copies/condition.ts";
+import type { CopyFacts } from "#capabilities/volumes/leader/copies/facts.ts";
+import { planCopies } from "#capabilities/volumes/leader/copies/plan.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Random } from "#lib/random.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { makeClaim, makePod, makeVolume } from "#test/support/client/objects.ts";
 import { Sightings } from "../sometimes.ts";
 import type { Claim } from "./pod-fleet.ts";
 import { SimulatedBoard } from "./simulated-board.ts";

@@ -1,5 +1,5 @@
 /** The application that writes to the claims of `SiteVolumes`, judged by the oracle of the rehearsal. */
-import type { Clock } from "../../../src/lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { namesOf, Oracle } from "../rehearsal/oracle.ts";
 import { contentOf, type Found } from "../rehearsal/stage.ts";
 import type { SimulatedBoard } from "./simulated-board.ts";

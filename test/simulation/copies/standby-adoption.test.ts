@@ -1,18 +1,18 @@
 /** A real voter's controllers for standbys and for copies, with boards that only report. */
 import { expect, it, onTestFinished } from "vitest";
-import { nodeResource } from "../../../src/api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../src/api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../src/api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../src/api/kinds/pod.ts";
-import { findCondition } from "../../../src/api/meta/condition.ts";
-import { nodeAffinityForBoard } from "../../../src/api/rules/volumes/volume-board.ts";
-import { getCopyPlan } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
-import { type CopyReport, serializeCopyReports } from "../../../src/capabilities/volumes/contract/copy-report.ts";
-import { copiedCondition } from "../../../src/capabilities/volumes/contract/copy-settings.ts";
-import { copyReportsAnnotation } from "../../../src/capabilities/volumes/contract/volume-names.ts";
-import { administrator } from "../../support/apiserver/test-api.ts";
-import { StandbyFleet } from "../../support/capabilities/sites/leader/standbys/standby-fleet.ts";
-import { brambleCommand, connectionTo } from "../../support/cli/bramble-command.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { getCopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { type CopyReport, serializeCopyReports } from "#capabilities/volumes/contract/copy-report.ts";
+import { copiedCondition } from "#capabilities/volumes/contract/copy-settings.ts";
+import { copyReportsAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { StandbyFleet } from "#test/support/capabilities/sites/leader/standbys/standby-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 async function startProtectedPod() {
   const fleet = await StandbyFleet.start(["b1", "b2"]);

@@ -1,9 +1,9 @@
 /** Claims that come along with a standby, through cuts, splits, power cuts, moves and promotions. */
 
 import { expect, it } from "vitest";
-import { formatMoveReason } from "../../../src/capabilities/volumes/contract/operations/released-holds.ts";
-import { type Random, seededRandom } from "../../../src/lib/random.ts";
-import { repetitions } from "../../support/repetitions.ts";
+import { formatMoveReason } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
 import { CarelessSite } from "./careless-site.ts";
 

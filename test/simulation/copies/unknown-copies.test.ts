@@ -1,6 +1,6 @@
 /** A copy that a board cannot see for a while is neither forgotten nor removed. */
 import { expect, it } from "vitest";
-import { seededRandom } from "../../../src/lib/random.ts";
+import { seededRandom } from "#lib/random.ts";
 import { CopyFleet } from "./copy-fleet.ts";
 import { directory, volumeName } from "./simulated-board.ts";
 

@@ -1,7 +1,7 @@
 /** Lets accidents happen. To aim them, this file knows where boards keep things; the oracle learns only what was destroyed. */
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { unreachable } from "../../../src/lib/assert.ts";
+import { unreachable } from "#lib/assert.ts";
 import type { Accident, Application } from "./steps.ts";
 import type { Notes, User } from "./user.ts";
 

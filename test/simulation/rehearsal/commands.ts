@@ -2,8 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { unreachable } from "../../../src/lib/assert.ts";
-import type { ClaimOverview } from "../../../src/protocol/telemetry/overview.ts";
+import { unreachable } from "#lib/assert.ts";
+import type { ClaimOverview } from "#protocol/telemetry/overview.ts";
 import { followAdvice } from "./follow-advice.ts";
 import {
   claim,

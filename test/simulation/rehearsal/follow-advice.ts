@@ -1,5 +1,5 @@
 /** The owner reads the fleet's problems, the worst first, and types the first command in each, and in its refusal. */
-import type { Attention } from "../../../src/protocol/telemetry/news.ts";
+import type { Attention } from "#protocol/telemetry/news.ts";
 import { Violation } from "./oracle.ts";
 import type { Answer } from "./stage.ts";
 import { hasMadeRequest, type Notes, type User } from "./user.ts";

@@ -2,7 +2,7 @@
  * Makes the story of a seed. Steps drawn evenly would mostly be refused, so a story has a theme: a few acts, each of which is
  * one of several steps that make sense there. Acts may be left out, and any other step may come between them.
  */
-import { type Random, seededRandom } from "../../../src/lib/random.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
 import type { Accident, Application, Deed, Pair, Role, Step, Storage } from "./steps.ts";
 
 type Act = readonly Deed[];

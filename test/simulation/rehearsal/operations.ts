@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { assert, unreachable } from "../../../src/lib/assert.ts";
+import { assert, unreachable } from "#lib/assert.ts";
 import { deploy, findOldestCopyMs } from "./commands.ts";
 import { deployment, deploymentsPath } from "./manifests.ts";
 import { Violation } from "./oracle.ts";

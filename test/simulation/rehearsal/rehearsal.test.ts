@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { repetitions } from "../../support/repetitions.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { knownFaults, substitutionsOf } from "./known-faults.ts";
 
 const seeds = repetitions({ usual: 8, long: 2_000, variable: "BRAMBLE_REHEARSAL_SEEDS" });

@@ -1,6 +1,6 @@
 /** Turns cards and the fleet back in time, retires boards, and takes the site away. */
-import { assert, unreachable } from "../../../src/lib/assert.ts";
-import { listLosses } from "../../../src/protocol/telemetry/data-losses.ts";
+import { assert, unreachable } from "#lib/assert.ts";
+import { listLosses } from "#protocol/telemetry/data-losses.ts";
 import { claimsOnCard, destroy, joinAnew, repairBoards } from "./accidents.ts";
 import type { SavedFleet, Upheavals } from "./stage.ts";
 import type { Upheaval } from "./steps.ts";

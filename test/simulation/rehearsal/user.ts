@@ -1,11 +1,6 @@
 /** The person in a rehearsal: types commands, reads the fleet's answers, keeps the story, and tells the oracle. */
 import { z } from "zod";
-import {
-  type ClaimOverview,
-  type Overview,
-  overviewPath,
-  overviewSchema,
-} from "../../../src/protocol/telemetry/overview.ts";
+import { type ClaimOverview, type Overview, overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import { Sightings } from "../sometimes.ts";
 import { claimsPath } from "./manifests.ts";
 import { type Consent, Oracle, type Statement } from "./oracle.ts";

@@ -1,5 +1,5 @@
 /** The words for a story's setting and steps. */
-import { unreachable } from "../../../src/lib/assert.ts";
+import { unreachable } from "#lib/assert.ts";
 import type { BoardPlan, Deed, Release, Settings, Story } from "./story.ts";
 
 export function describeSetting({ boards, settings, releases }: Story): readonly string[] {

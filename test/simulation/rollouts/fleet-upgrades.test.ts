@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { repetitions } from "../../support/repetitions.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { simulateUpgrade } from "./simulate-upgrade.ts";
 
 const seedsATest = 25;

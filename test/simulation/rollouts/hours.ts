@@ -1,5 +1,5 @@
 /** Days are short in the simulation: pods may switch in the first 4 minutes of every 6, and zones differ by minutes. */
-import type { TimeZones } from "../../../src/api/rules/cron-job/time-zone.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 
 const minuteMs = 60_000;
 const periodMinutes = 6;

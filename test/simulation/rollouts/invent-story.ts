@@ -1,6 +1,6 @@
 /** Makes the story of a seed. */
-import { assert } from "../../../src/lib/assert.ts";
-import { type Random, seededRandom } from "../../../src/lib/random.ts";
+import { assert } from "#lib/assert.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
 import { zoneNames } from "./hours.ts";
 import {
   type BoardPlan,

@@ -1,5 +1,5 @@
 /** The rules that must hold once the mishaps are over, and the rollout has had its time. */
-import type { RolloutStatus } from "../../../src/capabilities/rollouts/contract/rollout-state.ts";
+import type { RolloutStatus } from "#capabilities/rollouts/contract/rollout-state.ts";
 import type { Violation } from "./observer.ts";
 import { type BoardPlan, canRun, goesBack, hasStages, type Release, type Settings } from "./story.ts";
 

@@ -2,9 +2,9 @@
  * Follows a story from the outside: what runs in the boards' engines, and what the API shows. It judges the rules that
  * must hold at every moment, and uses none of the product's functions for that.
  */
-import type { DaemonSet } from "../../../src/api/kinds/apps/daemon-set.ts";
-import type { Pod } from "../../../src/api/kinds/pod.ts";
-import type { RolloutStatus } from "../../../src/capabilities/rollouts/contract/rollout-state.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { RolloutStatus } from "#capabilities/rollouts/contract/rollout-state.ts";
 import type { Sightings } from "../sometimes.ts";
 import type { Run } from "./fleet/release-engine.ts";
 import type { BoardEvents } from "./fleet/rollout-board.ts";

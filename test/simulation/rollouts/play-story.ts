@@ -1,8 +1,8 @@
 /** Plays one story on a fleet, and has it judged. */
-import type { DaemonSet } from "../../../src/api/kinds/apps/daemon-set.ts";
-import type { Pod } from "../../../src/api/kinds/pod.ts";
-import type { RolloutState } from "../../../src/capabilities/rollouts/contract/rollout-state.ts";
-import { assert, unreachable } from "../../../src/lib/assert.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { RolloutState } from "#capabilities/rollouts/contract/rollout-state.ts";
+import { assert, unreachable } from "#lib/assert.ts";
 import { Sightings } from "../sometimes.ts";
 import { describeDeed, describeSetting } from "./describe-story.ts";
 import type { RolloutFleet } from "./fleet/rollout-fleet.ts";

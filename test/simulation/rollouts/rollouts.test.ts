@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { repetitions } from "../../support/repetitions.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { substitutionsOf } from "../rehearsal/known-faults.ts";
 import { knownFaults } from "./known-faults.ts";
 

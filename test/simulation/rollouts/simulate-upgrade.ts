@@ -1,15 +1,15 @@
 /** One upgrade of 200 boards under the real planner, while canaries die or are removed and leaders change. */
-import { isNodeReady, type Node } from "../../../src/api/kinds/node.ts";
-import { rolloutPolicyResource } from "../../../src/capabilities/rollouts/contract/rollout-policy.ts";
-import { upgradeAnnotation } from "../../../src/capabilities/upgrades/contract/board-report.ts";
-import type { UpgradeOrder } from "../../../src/capabilities/upgrades/contract/orders.ts";
-import { type Steering, upgradeControlPatch } from "../../../src/capabilities/upgrades/contract/steering.ts";
-import { type Upgrade, upgradeResource } from "../../../src/capabilities/upgrades/contract/upgrade.ts";
-import { buildBoardOrders } from "../../../src/capabilities/upgrades/leader/board-orders.ts";
-import { planRestarts } from "../../../src/capabilities/upgrades/leader/plan-restarts.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
-import { Stopwatches } from "../../../src/lib/stopwatches.ts";
-import { makeNode } from "../../support/client/objects.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import { rolloutPolicyResource } from "#capabilities/rollouts/contract/rollout-policy.ts";
+import { upgradeAnnotation } from "#capabilities/upgrades/contract/board-report.ts";
+import type { UpgradeOrder } from "#capabilities/upgrades/contract/orders.ts";
+import { type Steering, upgradeControlPatch } from "#capabilities/upgrades/contract/steering.ts";
+import { type Upgrade, upgradeResource } from "#capabilities/upgrades/contract/upgrade.ts";
+import { buildBoardOrders } from "#capabilities/upgrades/leader/board-orders.ts";
+import { planRestarts } from "#capabilities/upgrades/leader/plan-restarts.ts";
+import { seededRandom } from "#lib/random.ts";
+import { Stopwatches } from "#lib/stopwatches.ts";
+import { makeNode } from "#test/support/client/objects.ts";
 import { releaseFlaws, UpgradingBoard } from "./upgrading-board.ts";
 
 const tickMs = 30_000;

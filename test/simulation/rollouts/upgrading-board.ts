@@ -2,8 +2,8 @@
  * A board in the simulation of upgrades. It performs one step of its order in each tick. It is much cheaper than the board
  * of `test/integration/upgrade`, which runs the real part.
  */
-import type { UpgradeAnswer } from "../../../src/capabilities/upgrades/contract/board-report.ts";
-import type { UpgradeOrder } from "../../../src/capabilities/upgrades/contract/orders.ts";
+import type { UpgradeAnswer } from "#capabilities/upgrades/contract/board-report.ts";
+import type { UpgradeOrder } from "#capabilities/upgrades/contract/orders.ts";
 
 /** `crashes` and `killsBoard` strike after `lifeTicks` in a row with a link, which is less than the first stage's wait. */
 export const releaseFlaws = ["failsTrial", "crashes", "killsBoard"] as const;

@@ -1,8 +1,8 @@
 /** A site with one pod, second by second. Slices and reports are late at random. Each start of the pod is checked. */
-import { silenceMs } from "../../../src/capabilities/sites/board/decision/timing.ts";
-import type { Random } from "../../../src/lib/random.ts";
-import { sameJson } from "../../../src/lib/same-json.ts";
-import { VirtualClock } from "../../support/lib/virtual-clock.ts";
+import { silenceMs } from "#capabilities/sites/board/decision/timing.ts";
+import type { Random } from "#lib/random.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { Sightings } from "../sometimes.ts";
 import { type BoardWorld, SiteBoard } from "./site-board.ts";
 import { SiteClaim } from "./site-claim.ts";

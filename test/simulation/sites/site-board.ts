@@ -1,13 +1,13 @@
 /** A board with the real code of the site's decision. Its agent is the worst one allowed: quick to start, slow to stop. */
-import type { Entry, Question, Reply } from "../../../src/capabilities/sites/board/decision/messages.ts";
-import type { Decision, RecordFile } from "../../../src/capabilities/sites/board/decision/ports.ts";
-import { SiteDecisions } from "../../../src/capabilities/sites/board/decision/site-decisions.ts";
-import { stopWithinMs } from "../../../src/capabilities/sites/board/decision/timing.ts";
-import type { StandbySpec } from "../../../src/capabilities/sites/contract/standby.ts";
-import type { StandbyReportEntry } from "../../../src/capabilities/sites/contract/standby-report.ts";
-import type { Clock } from "../../../src/lib/clock.ts";
-import { epochMs, fleetDate } from "../../../src/lib/dates.ts";
-import type { Random } from "../../../src/lib/random.ts";
+import type { Entry, Question, Reply } from "#capabilities/sites/board/decision/messages.ts";
+import type { Decision, RecordFile } from "#capabilities/sites/board/decision/ports.ts";
+import { SiteDecisions } from "#capabilities/sites/board/decision/site-decisions.ts";
+import { stopWithinMs } from "#capabilities/sites/board/decision/timing.ts";
+import type { StandbySpec } from "#capabilities/sites/contract/standby.ts";
+import type { StandbyReportEntry } from "#capabilities/sites/contract/standby-report.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs, fleetDate } from "#lib/dates.ts";
+import type { Random } from "#lib/random.ts";
 import type { SiteWires } from "./site-wires.ts";
 
 const quickWriteMs = 50;

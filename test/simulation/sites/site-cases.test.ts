@@ -1,7 +1,7 @@
 /** The cases of docs/design/sites.md. The pod starts on the board `a`, and its standby is `b`. */
 import { describe, expect, it } from "vitest";
-import type { Entry } from "../../../src/capabilities/sites/board/decision/messages.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
+import type { Entry } from "#capabilities/sites/board/decision/messages.ts";
+import { seededRandom } from "#lib/random.ts";
 import { SimulatedSite } from "./simulated-site.ts";
 
 async function openCutOffSite(size: number, hasClaim = false): Promise<SimulatedSite> {

@@ -1,7 +1,7 @@
 /** Gives the simulated site's pod a copied claim, with the real code for copies and the oracle of the rehearsal. */
 import { setImmediate } from "node:timers/promises";
-import type { SitePod } from "../../../src/capabilities/volumes/contract/standby-claims.ts";
-import { sameJson } from "../../../src/lib/same-json.ts";
+import type { SitePod } from "#capabilities/volumes/contract/standby-claims.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type LeaderView, SiteVolumes } from "../copies/site-volume.ts";
 import { SiteWrites } from "../copies/site-writes.ts";
 import type { BoardProcess, BoardWorld, SiteBoard } from "./site-board.ts";

@@ -1,12 +1,12 @@
 /** The fleet's leader with the real planner of standbys, for one pod. It replaces the pod as a Deployment would. */
-import { type Node, nodeSchema } from "../../../src/api/kinds/node.ts";
-import { podSchema } from "../../../src/api/kinds/pod.ts";
-import type { Standby } from "../../../src/capabilities/sites/contract/standby.ts";
-import { type StandbyReportEntry, standbyReport } from "../../../src/capabilities/sites/contract/standby-report.ts";
-import type { Choice } from "../../../src/capabilities/sites/leader/standbys/choose-standby.ts";
-import { planStandby, type StandbyPlan } from "../../../src/capabilities/sites/leader/standbys/plan.ts";
-import type { Clock } from "../../../src/lib/clock.ts";
-import { sameJson } from "../../../src/lib/same-json.ts";
+import { type Node, nodeSchema } from "#api/kinds/node.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import type { Standby } from "#capabilities/sites/contract/standby.ts";
+import { type StandbyReportEntry, standbyReport } from "#capabilities/sites/contract/standby-report.ts";
+import type { Choice } from "#capabilities/sites/leader/standbys/choose-standby.ts";
+import { planStandby, type StandbyPlan } from "#capabilities/sites/leader/standbys/plan.ts";
+import type { Clock } from "#lib/clock.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { Sightings } from "../sometimes.ts";
 import type { FleetPod, SiteSlice } from "./site-board.ts";
 

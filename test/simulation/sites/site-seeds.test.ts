@@ -3,8 +3,8 @@
  * a holder that is cut off. Each seed ends with one pod.
  */
 import { expect, it } from "vitest";
-import { seededRandom } from "../../../src/lib/random.ts";
-import { repetitions } from "../../support/repetitions.ts";
+import { seededRandom } from "#lib/random.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
 import { SimulatedSite } from "./simulated-site.ts";
 import { siteFaults, strike } from "./site-faults.ts";

@@ -1,10 +1,10 @@
 /** The network within a simulated site. Like the real links, it carries a question only if both directions work. */
 
-import type { Question } from "../../../src/capabilities/sites/board/decision/messages.ts";
-import type { Outcome, SiteNetwork } from "../../../src/capabilities/sites/board/decision/ports.ts";
-import { replyWithinMs } from "../../../src/capabilities/sites/board/decision/timing.ts";
-import type { Clock } from "../../../src/lib/clock.ts";
-import type { Random } from "../../../src/lib/random.ts";
+import type { Question } from "#capabilities/sites/board/decision/messages.ts";
+import type { Outcome, SiteNetwork } from "#capabilities/sites/board/decision/ports.ts";
+import { replyWithinMs } from "#capabilities/sites/board/decision/timing.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Random } from "#lib/random.ts";
 import type { BoardProcess, SiteBoard } from "./site-board.ts";
 
 const quickDelayMs = 20;

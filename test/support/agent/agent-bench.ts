@@ -1,14 +1,11 @@
 /** One board with a simulated engine whose containers named `fails` end at once with status 1. */
 
-import { label } from "../../../src/agent/pod/observed-pod.ts";
-import type { PodStatus } from "../../../src/api/kinds/pod-status.ts";
-import {
-  SimulatedRuntime,
-  type SimulatedRuntimeOptions,
-} from "../../../src/capabilities/demo/board/simulated-runtime.ts";
-import { eventually } from "../lib/eventually.ts";
-import { passTimeUntil } from "../lib/pass-time.ts";
-import { VirtualClock } from "../lib/virtual-clock.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { SimulatedRuntime, type SimulatedRuntimeOptions } from "#capabilities/demo/board/simulated-runtime.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTimeUntil } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { TestBoard } from "./test-board.ts";
 
 export type AgentBench = Awaited<ReturnType<typeof agentBench>>;

@@ -1,4 +1,4 @@
-import type { RuntimeContainerSpec } from "../../../src/agent/ports/runtime.ts";
+import type { RuntimeContainerSpec } from "#agent/ports/runtime.ts";
 
 /** A container with nothing but what its image has, for tests and benchmarks to change. */
 export const plainContainer: Omit<RuntimeContainerSpec, "name" | "image"> = {

@@ -1,14 +1,9 @@
 /** The tests of every `Runtime`, for the simulated one and for a real engine. */
 import { afterEach, describe, expect, it } from "vitest";
-import { ensurePauseImage } from "../../../src/agent/pause-image/pause-image.ts";
-import { pauseImage } from "../../../src/agent/pause-image/pause-name.ts";
-import type {
-  ContainerChange,
-  Runtime,
-  RuntimeContainerSpec,
-  RuntimeSession,
-} from "../../../src/agent/ports/runtime.ts";
-import { eventually } from "../lib/eventually.ts";
+import { ensurePauseImage } from "#agent/pause-image/pause-image.ts";
+import { pauseImage } from "#agent/pause-image/pause-name.ts";
+import type { ContainerChange, Runtime, RuntimeContainerSpec, RuntimeSession } from "#agent/ports/runtime.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { plainContainer } from "./plain-container.ts";
 
 export const conformanceImage = "busybox:test";

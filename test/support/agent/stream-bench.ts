@@ -1,17 +1,17 @@
 /** Connects both ends of a stream to a board with one pod, for tests. */
 
-import type { PodDialler } from "../../../src/agent/ports/network.ts";
-import type { Runtime, RuntimeContainerSpec } from "../../../src/agent/ports/runtime.ts";
-import { viewSlice } from "../../../src/agent/slice/slice-view.ts";
-import { serveStreams } from "../../../src/agent/streams/serve-streams.ts";
-import type { StreamServers } from "../../../src/agent/streams/stream-servers.ts";
-import { UsageMeter } from "../../../src/agent/usage/usage-meter.ts";
-import type { Clock } from "../../../src/lib/clock.ts";
-import { silentLogger } from "../../../src/lib/logger.ts";
-import type { SliceObject } from "../../../src/protocol/board-link.ts";
-import type { StreamEnd, StreamRequest } from "../../../src/protocol/board-stream.ts";
-import { StreamEndpoint } from "../../../src/protocol/board-streams/stream-endpoint.ts";
-import { VirtualClock } from "../lib/virtual-clock.ts";
+import type { PodDialler } from "#agent/ports/network.ts";
+import type { Runtime, RuntimeContainerSpec } from "#agent/ports/runtime.ts";
+import { viewSlice } from "#agent/slice/slice-view.ts";
+import { serveStreams } from "#agent/streams/serve-streams.ts";
+import type { StreamServers } from "#agent/streams/stream-servers.ts";
+import { UsageMeter } from "#agent/usage/usage-meter.ts";
+import type { Clock } from "#lib/clock.ts";
+import { silentLogger } from "#lib/logger.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import type { StreamEnd, StreamRequest } from "#protocol/board-stream.ts";
+import { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { plainContainer } from "./plain-container.ts";
 
 export const podName = { namespace: "default", pod: "web", uid: "uid-web" };

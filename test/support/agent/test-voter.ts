@@ -14,7 +14,7 @@ import {
   type TokenRequest,
   tokenRequestSchema,
   type UpKind,
-} from "../../../src/protocol/board-link.ts";
+} from "#protocol/board-link.ts";
 
 type Item<Type extends ReportItem["type"]> = Extract<ReportItem, { readonly type: Type }>;
 

@@ -1,7 +1,7 @@
 /** Any object that a schema takes, as its parser gives it: for properties that hold for every kind. */
 import * as fc from "fast-check";
 import type { z } from "zod";
-import { fieldsOf, isOptionalField, type Unwrapped, unwrap } from "../../../src/api/meta/schema-walk.ts";
+import { fieldsOf, isOptionalField, type Unwrapped, unwrap } from "#api/meta/schema-walk.ts";
 
 const times = ["2026-01-02T03:04:05Z", "1999-12-31T23:59:59Z"];
 const microTimes = ["2026-01-02T03:04:05.000006Z", "1999-12-31T23:59:59.999999Z"];

@@ -1,9 +1,9 @@
 /** Parses, validates and shows objects of a kind, as a client sees them. */
 
-import type { ApiObject } from "../../../src/api/meta/object-meta.ts";
-import { parseObject, parseOrRefuse } from "../../../src/api/parse-object.ts";
-import type { AnyResource } from "../../../src/api/resource.ts";
-import { builtInKinds } from "../../../src/daemon/lists/kinds.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { parseObject, parseOrRefuse } from "#api/parse-object.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 
 export function kindUnderTest(apiVersion: string, kind: string): AnyResource {
   const resource = builtInKinds.findKind(apiVersion, kind);

@@ -1,5 +1,5 @@
 /** The least that a client must send to create an object of each kind, for properties that hold for every kind. */
-import { loadedImageName } from "../../../src/api/rules/images/pod-images.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
 
 const metadata = { name: "web", namespace: "default" };
 const fleet = { name: "web" };

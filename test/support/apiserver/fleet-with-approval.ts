@@ -1,16 +1,16 @@
 /** The join service and the waiting list on a `TestApi`, with one token for approval. */
 import { randomUUID } from "node:crypto";
-import { tokenSecret } from "../../../src/api/board-token.ts";
-import { answerAsker } from "../../../src/apiserver/joining/approval/answer-asker.ts";
-import type { ApprovalOptions } from "../../../src/apiserver/joining/approval/approval-options.ts";
-import { approveBoard, denyBoards, showWaitingList } from "../../../src/apiserver/joining/approval/decide-requests.ts";
-import { createJoinService, type JoinService } from "../../../src/apiserver/joining/join-service.ts";
-import { ownerAnnotations } from "../../../src/daemon/lists/owner-annotations.ts";
-import { formatTokenCredential } from "../../../src/lib/join-token.ts";
-import { silentLogger } from "../../../src/lib/logger.ts";
-import { createKeyAndCsr } from "../../../src/platform/pki/board-key.ts";
-import { createFleetAuthority, hashCsrKey, openFleetAuthority } from "../../../src/platform/pki/fleet-authority.ts";
-import { toBoardId } from "../../../src/protocol/join-exchange.ts";
+import { tokenSecret } from "#api/board-token.ts";
+import { answerAsker } from "#apiserver/joining/approval/answer-asker.ts";
+import type { ApprovalOptions } from "#apiserver/joining/approval/approval-options.ts";
+import { approveBoard, denyBoards, showWaitingList } from "#apiserver/joining/approval/decide-requests.ts";
+import { createJoinService, type JoinService } from "#apiserver/joining/join-service.ts";
+import { ownerAnnotations } from "#daemon/lists/owner-annotations.ts";
+import { formatTokenCredential } from "#lib/join-token.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { createKeyAndCsr } from "#platform/pki/board-key.ts";
+import { createFleetAuthority, hashCsrKey, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import { toBoardId } from "#protocol/join-exchange.ts";
 import { administrator, TestApi } from "./test-api.ts";
 
 export class FleetWithApproval {

@@ -1,13 +1,13 @@
-import { silentLogger } from "../../../src/lib/logger.ts";
-import type { MetricRegistry } from "../../../src/lib/metrics.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
-import { systemClock } from "../../../src/platform/host/system-clock.ts";
-import { openReplicatedStore } from "../../../src/replication/open-replicated-store.ts";
-import type { VoterId } from "../../../src/replication/ports.ts";
-import type { ReplicatedVoter } from "../../../src/replication/replicated-voter.ts";
-import { eventually } from "../lib/eventually.ts";
-import { MemoryDisk } from "../replication/memory-disk.ts";
-import { MemoryStateBackend, MemoryDisk as StateDisk } from "../store/memory-state-backend.ts";
+import { silentLogger } from "#lib/logger.ts";
+import type { MetricRegistry } from "#lib/metrics.ts";
+import { seededRandom } from "#lib/random.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { openReplicatedStore } from "#replication/open-replicated-store.ts";
+import type { VoterId } from "#replication/ports.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { MemoryDisk } from "#test/support/replication/memory-disk.ts";
+import { MemoryStateBackend, MemoryDisk as StateDisk } from "#test/support/store/memory-state-backend.ts";
 
 /** A fleet of one, once it leads. */
 export async function openMeteredVoter(metrics: MetricRegistry): Promise<ReplicatedVoter> {

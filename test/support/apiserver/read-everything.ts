@@ -1,7 +1,7 @@
 /** Reads the fleet as the holder of a role. */
-import { collectionPath } from "../../../src/api/resource-path.ts";
-import { accountTransport } from "../../../src/apiserver/authorization/account-transport.ts";
-import { builtInKinds } from "../../../src/daemon/lists/kinds.ts";
+import { collectionPath } from "#api/resource-path.ts";
+import { accountTransport } from "#apiserver/authorization/account-transport.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import type { Loose, TestApi } from "./test-api.ts";
 
 const rbac = "rbac.authorization.k8s.io";

@@ -1,19 +1,19 @@
 /** The API server in one process over a real state machine, with time that stands still. */
 import { randomUUID } from "node:crypto";
-import type { ApiReply, ApiRequest, ApiWatchEvent } from "../../../src/api/exchange.ts";
-import type { ApiPlugin } from "../../../src/apiserver/api-plugin.ts";
-import { type ApiServer, type ApiServerOptions, createApiServer } from "../../../src/apiserver/api-server.ts";
-import type { AuditOptions } from "../../../src/apiserver/audit/audit-log.ts";
-import { ensureServiceAccountKey } from "../../../src/apiserver/authentication/service-account-key.ts";
-import { ensureBootstrapObjects } from "../../../src/apiserver/bootstrap-objects.ts";
-import { EventStore } from "../../../src/apiserver/events/event-store.ts";
-import { apiPlugins } from "../../../src/daemon/lists/api-plugins.ts";
-import { builtInKinds } from "../../../src/daemon/lists/kinds.ts";
-import { silentLogger } from "../../../src/lib/logger.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
-import type { BoardStreams } from "../../../src/protocol/board-stream.ts";
-import { VirtualClock } from "../lib/virtual-clock.ts";
-import { SingleVoterStore } from "../single-voter-store.ts";
+import type { ApiReply, ApiRequest, ApiWatchEvent } from "#api/exchange.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { type ApiServer, type ApiServerOptions, createApiServer } from "#apiserver/api-server.ts";
+import type { AuditOptions } from "#apiserver/audit/audit-log.ts";
+import { ensureServiceAccountKey } from "#apiserver/authentication/service-account-key.ts";
+import { ensureBootstrapObjects } from "#apiserver/bootstrap-objects.ts";
+import { EventStore } from "#apiserver/events/event-store.ts";
+import { apiPlugins } from "#daemon/lists/api-plugins.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { SingleVoterStore } from "#test/support/single-voter-store.ts";
 
 export const administrator = { user: "admin", groups: ["system:masters"] };
 

@@ -1,19 +1,15 @@
 /** A real HTTPS server on loopback with certificates of a real fleet authority, and a client for it. */
 import { request as httpsRequest, type RequestOptions } from "node:https";
-import type { AuditOptions } from "../../../src/apiserver/audit/audit-log.ts";
-import { createHttpListener, type HttpListener } from "../../../src/apiserver/http/http-listener.ts";
-import { type ApiServices, serveHttp } from "../../../src/apiserver/http/serve-http.ts";
-import { createJoinService } from "../../../src/apiserver/joining/join-service.ts";
-import { silentLogger } from "../../../src/lib/logger.ts";
-import { MetricRegistry } from "../../../src/lib/metrics.ts";
-import { createKeyAndCsr } from "../../../src/platform/pki/board-key.ts";
-import {
-  createFleetAuthority,
-  type FleetAuthority,
-  openFleetAuthority,
-} from "../../../src/platform/pki/fleet-authority.ts";
-import type { BoardStreams } from "../../../src/protocol/board-stream.ts";
-import type { VoterId } from "../../../src/replication/ports.ts";
+import type { AuditOptions } from "#apiserver/audit/audit-log.ts";
+import { createHttpListener, type HttpListener } from "#apiserver/http/http-listener.ts";
+import { type ApiServices, serveHttp } from "#apiserver/http/serve-http.ts";
+import { createJoinService } from "#apiserver/joining/join-service.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
+import { createKeyAndCsr } from "#platform/pki/board-key.ts";
+import { createFleetAuthority, type FleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import type { VoterId } from "#replication/ports.ts";
 import { type ExtensionOptions, type Loose, TestApi } from "./test-api.ts";
 import { unusedServices } from "./unused-services.ts";
 

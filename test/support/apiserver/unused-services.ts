@@ -1,8 +1,8 @@
 /** Services that `serveHttp` needs beside the API, for tests and benches that use none of them. */
-import { ApiError } from "../../../src/api/api-error.ts";
-import type { ApiServices } from "../../../src/apiserver/http/serve-http.ts";
-import { MetricRegistry } from "../../../src/lib/metrics.ts";
-import { BoardStreamError } from "../../../src/protocol/board-stream.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiServices } from "#apiserver/http/serve-http.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
+import { BoardStreamError } from "#protocol/board-stream.ts";
 
 export function unusedServices(): Pick<ApiServices, "boardStreams" | "metrics" | "operations" | "telemetry"> {
   return {

@@ -2,7 +2,7 @@
  * Connects boards to voters without a broker, for tests. Messages arrive later and in order, and only while the cable
  * is plugged in.
  */
-import type { AgentLink, BoardLinks, DownKind, UpKind } from "../../../src/protocol/board-link.ts";
+import type { AgentLink, BoardLinks, DownKind, UpKind } from "#protocol/board-link.ts";
 
 type UpHandler = (node: string, kind: UpKind, payload: Uint8Array) => void;
 type PresenceHandler = (node: string, connected: boolean) => void;

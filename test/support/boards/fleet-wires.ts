@@ -1,15 +1,15 @@
 /** Voters with fleet parts and boards that follow them, in virtual time. Any message between them may be lost. */
-import { FleetHolder } from "../../../src/agent/link/fleet-holder.ts";
-import { FleetSession } from "../../../src/agent/link/fleet-session.ts";
-import { type Audience, type BoardView, WantedTopics } from "../../../src/boards/fleet-part/board-view.ts";
-import { FleetSender } from "../../../src/boards/fleet-part/fleet-sender.ts";
-import { FleetStream } from "../../../src/boards/fleet-part/fleet-stream.ts";
-import { silentLogger } from "../../../src/lib/logger.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
-import { type FleetHeld, type SliceObject, sliceKey } from "../../../src/protocol/board-link.ts";
-import type { FleetChange, FleetMessage, FleetQuestion } from "../../../src/protocol/fleet-part.ts";
-import { TestSliceStore } from "../agent/test-board.ts";
-import { VirtualClock } from "../lib/virtual-clock.ts";
+import { FleetHolder } from "#agent/link/fleet-holder.ts";
+import { FleetSession } from "#agent/link/fleet-session.ts";
+import { type Audience, type BoardView, WantedTopics } from "#boards/fleet-part/board-view.ts";
+import { FleetSender } from "#boards/fleet-part/fleet-sender.ts";
+import { FleetStream } from "#boards/fleet-part/fleet-stream.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { type FleetHeld, type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import type { FleetChange, FleetMessage, FleetQuestion } from "#protocol/fleet-part.ts";
+import { TestSliceStore } from "#test/support/agent/test-board.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 
 interface WiredBoardOptions {
   readonly store?: TestSliceStore;

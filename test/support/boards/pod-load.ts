@@ -1,8 +1,8 @@
 /** What the pods of boards under test use: a load in CPU that all pods of a name share. */
-import type { Clock } from "../../../src/lib/clock.ts";
-import { epochMs } from "../../../src/lib/dates.ts";
-import type { BoardStream, BoardStreams } from "../../../src/protocol/board-stream.ts";
-import type { BoardUsage } from "../../../src/protocol/board-usage.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import type { BoardStream, BoardStreams } from "#protocol/board-stream.ts";
+import type { BoardUsage } from "#protocol/board-usage.ts";
 import type { SimulatedBoard } from "./simulated-board.ts";
 
 export class PodLoad implements BoardStreams {

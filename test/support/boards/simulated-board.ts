@@ -1,18 +1,18 @@
 /** A simulated board that runs the pods of its slice at once. It has a real session, but no container engine. */
 
-import { AgentSession } from "../../../src/agent/link/agent-session.ts";
-import { FleetHolder } from "../../../src/agent/link/fleet-holder.ts";
-import { FleetSession } from "../../../src/agent/link/fleet-session.ts";
-import { SliceHolder } from "../../../src/agent/link/slice-holder.ts";
-import { persistentVolumeSchema } from "../../../src/api/kinds/persistent-volume.ts";
-import { stoppedByOrder } from "../../../src/api/kinds/pod-disruption.ts";
-import { formatTime } from "../../../src/api/meta/time.ts";
-import { containerOrderAnnotation } from "../../../src/api/rules/container-order.ts";
-import { boardsToReclaim } from "../../../src/api/rules/volumes/reclaiming.ts";
-import type { Environment } from "../../../src/client/controller.ts";
-import type { Clock } from "../../../src/lib/clock.ts";
-import { type SliceObject, sliceKey } from "../../../src/protocol/board-link.ts";
-import { TestSliceStore } from "../agent/test-board.ts";
+import { AgentSession } from "#agent/link/agent-session.ts";
+import { FleetHolder } from "#agent/link/fleet-holder.ts";
+import { FleetSession } from "#agent/link/fleet-session.ts";
+import { SliceHolder } from "#agent/link/slice-holder.ts";
+import { persistentVolumeSchema } from "#api/kinds/persistent-volume.ts";
+import { stoppedByOrder } from "#api/kinds/pod-disruption.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { boardsToReclaim } from "#api/rules/volumes/reclaiming.ts";
+import type { Environment } from "#client/controller.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import { TestSliceStore } from "#test/support/agent/test-board.ts";
 import { BoardCable } from "./board-cable.ts";
 
 /** A standby's slice has a pod that is bound to another board. */

@@ -1,18 +1,18 @@
 /** A real voter in virtual time. Its connections, its disk and the boards' container engines are simulated. */
 
-import { FleetPresence } from "../../../src/boards/presence/fleet-presence.ts";
-import type { PresenceChannel } from "../../../src/boards/presence/presence-reporter.ts";
-import { startBoards } from "../../../src/boards/start-boards.ts";
-import { runPeers } from "../../../src/capabilities/board-jobs/leader/run-peers.ts";
-import { ApiClient } from "../../../src/client/api-client.ts";
-import type { Environment } from "../../../src/client/controller.ts";
-import { SharedInformers } from "../../../src/client/shared-informers.ts";
-import { runControllers } from "../../../src/controllers/start-controllers.ts";
-import { silentLogger } from "../../../src/lib/logger.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
-import { administrator, type ExtensionOptions, TestApi } from "../apiserver/test-api.ts";
-import { TestJobReports } from "../capabilities/board-jobs/test-job-reports.ts";
-import { offlineLeader } from "../offline-leader.ts";
+import { FleetPresence } from "#boards/presence/fleet-presence.ts";
+import type { PresenceChannel } from "#boards/presence/presence-reporter.ts";
+import { startBoards } from "#boards/start-boards.ts";
+import { runPeers } from "#capabilities/board-jobs/leader/run-peers.ts";
+import { ApiClient } from "#client/api-client.ts";
+import type { Environment } from "#client/controller.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, type ExtensionOptions, TestApi } from "#test/support/apiserver/test-api.ts";
+import { TestJobReports } from "#test/support/capabilities/board-jobs/test-job-reports.ts";
+import { offlineLeader } from "#test/support/offline-leader.ts";
 import { VoterSocket } from "./board-cable.ts";
 import { offlineSlices } from "./offline-slices.ts";
 import type { PodLoad } from "./pod-load.ts";

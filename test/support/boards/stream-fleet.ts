@@ -1,10 +1,10 @@
 /** Voters and boards with nothing but streams between them. Messages wait until the test delivers them. */
-import { StreamAcceptor, type StreamHandler } from "../../../src/agent/streams/stream-acceptor.ts";
-import { VoterStreams } from "../../../src/boards/streams/voter-streams.ts";
-import { silentLogger } from "../../../src/lib/logger.ts";
-import { MetricRegistry } from "../../../src/lib/metrics.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
-import { VirtualClock } from "../lib/virtual-clock.ts";
+import { StreamAcceptor, type StreamHandler } from "#agent/streams/stream-acceptor.ts";
+import { VoterStreams } from "#boards/streams/voter-streams.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
+import { seededRandom } from "#lib/random.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 
 interface VoterSide {
   readonly streams: VoterStreams;

@@ -1,16 +1,16 @@
 /** Runs the command as a person would, on a machine where nothing is done that a test did not ask for. */
 
 import type { Command } from "commander";
-import type { ApiTransport } from "../../../src/api/exchange.ts";
-import { warnOfSource } from "../../../src/capabilities/sources/linux/commands.ts";
-import type { CliActions, FleetConnection } from "../../../src/cli/cli-actions.ts";
-import { type ProcessContext, withEscapedOutput } from "../../../src/cli/escape-output.ts";
-import { buildProgram } from "../../../src/cli/program.ts";
-import { runCli } from "../../../src/cli/run-cli.ts";
-import { buildStandaloneProgram } from "../../../src/cli/standalone-commands.ts";
-import { commandSets } from "../../../src/daemon/lists/commands.ts";
-import { kindCommands } from "../../../src/daemon/lists/kind-commands.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { warnOfSource } from "#capabilities/sources/linux/commands.ts";
+import type { CliActions, FleetConnection } from "#cli/cli-actions.ts";
+import { type ProcessContext, withEscapedOutput } from "#cli/escape-output.ts";
+import { buildProgram } from "#cli/program.ts";
+import { runCli } from "#cli/run-cli.ts";
+import { buildStandaloneProgram } from "#cli/standalone-commands.ts";
+import { commandSets } from "#daemon/lists/commands.ts";
+import { kindCommands } from "#daemon/lists/kind-commands.ts";
+import { seededRandom } from "#lib/random.ts";
 
 type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (all: infer All) => void
   ? All

@@ -1,12 +1,12 @@
 /** A voter over HTTPS with the DaemonSet `kiosk`, whose pod on the board `b1` is `kiosk-b1`. */
 import { setTimeout as pause } from "node:timers/promises";
-import type { CliActions } from "../../../src/cli/cli-actions.ts";
-import { MetricRegistry } from "../../../src/lib/metrics.ts";
-import { HttpsTransport } from "../../../src/platform/host/clients/https-transport.ts";
-import { systemClock } from "../../../src/platform/host/system-clock.ts";
-import { LoggingBoards } from "../apiserver/streams/logging-boards.ts";
-import { administrator } from "../apiserver/test-api.ts";
-import { TestHttps } from "../apiserver/test-https.ts";
+import type { CliActions } from "#cli/cli-actions.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
+import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { LoggingBoards } from "#test/support/apiserver/streams/logging-boards.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 import { brambleCommand, connectionTo, type Trial } from "./bramble-command.ts";
 
 const pods = "/api/v1/namespaces/default/pods";

@@ -1,24 +1,21 @@
 /** Makes objects for tests with the kinds' own schemas, which fill in the defaults. */
-import { type DaemonSet, daemonSetResource } from "../../../src/api/kinds/apps/daemon-set.ts";
-import { type Deployment, deploymentResource } from "../../../src/api/kinds/apps/deployment.ts";
-import { type ReplicaSet, replicaSetResource } from "../../../src/api/kinds/apps/replica-set.ts";
-import { type StatefulSet, statefulSetResource } from "../../../src/api/kinds/apps/stateful-set.ts";
-import { type CronJob, cronJobResource } from "../../../src/api/kinds/batch/cron-job.ts";
-import { type Job, jobResource } from "../../../src/api/kinds/batch/job.ts";
-import { withSelector } from "../../../src/api/kinds/batch/job-selector.ts";
-import { type Namespace, namespaceResource } from "../../../src/api/kinds/namespace.ts";
-import { type NetworkPolicy, networkPolicyResource } from "../../../src/api/kinds/networking/network-policy.ts";
-import { type Node, nodeResource } from "../../../src/api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../src/api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../src/api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../src/api/kinds/pod.ts";
-import { type Service, serviceResource } from "../../../src/api/kinds/service.ts";
-import { type StorageClass, storageClassResource } from "../../../src/api/kinds/storage/storage-class.ts";
-import type { ApiObject } from "../../../src/api/meta/object-meta.ts";
-import { apiVersionOfResource, type Resource } from "../../../src/api/resource.ts";
+import { type DaemonSet, daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { type Deployment, deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { type ReplicaSet, replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { type StatefulSet, statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { type CronJob, cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { type Job, jobResource } from "#api/kinds/batch/job.ts";
+import { withSelector } from "#api/kinds/batch/job-selector.ts";
+import { type Namespace, namespaceResource } from "#api/kinds/namespace.ts";
+import { type NetworkPolicy, networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import { type StorageClass, storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { apiVersionOfResource, type Resource } from "#api/resource.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -5,10 +5,10 @@ import { createWriteStream } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import { join } from "node:path";
-import { readKubeconfig } from "../../../src/platform/host/clients/read-kubeconfig.ts";
-import { eventually } from "../../lab/wait-until.ts";
-import { type BareBoard, startBareBoard } from "../platform/host/bare-board.ts";
-import { endMsMax, type TestLan } from "../platform/host/test-lan.ts";
+import { readKubeconfig } from "#platform/host/clients/read-kubeconfig.ts";
+import { eventually } from "#test/lab/wait-until.ts";
+import { type BareBoard, startBareBoard } from "#test/support/platform/host/bare-board.ts";
+import { endMsMax, type TestLan } from "#test/support/platform/host/test-lan.ts";
 
 /** The built program, as in the labs: from its sources it takes several times as long to start. */
 const program = join(import.meta.dirname, "../../../scripts/bramble");

@@ -1,7 +1,7 @@
 /** Example messages of nodes and workloads, for tests. */
-import type { FleetSummary } from "../../../src/protocol/telemetry/fleet-summary.ts";
-import type { NodeMetrics, NodeStatus } from "../../../src/protocol/telemetry/node-telemetry.ts";
-import type { PodTelemetry, WorkloadTelemetry } from "../../../src/protocol/telemetry/workload-telemetry.ts";
+import type { FleetSummary } from "#protocol/telemetry/fleet-summary.ts";
+import type { NodeMetrics, NodeStatus } from "#protocol/telemetry/node-telemetry.ts";
+import type { PodTelemetry, WorkloadTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 
 const gibibyte = 1024 ** 3;
 

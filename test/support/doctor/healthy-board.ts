@@ -1,5 +1,5 @@
-import type { HostFacts } from "../../../src/doctor/facts.ts";
-import { programs } from "../../../src/doctor/programs.ts";
+import type { HostFacts } from "#doctor/facts.ts";
+import { programs } from "#doctor/programs.ts";
 
 const gibibyte = 1_024 ** 3;
 

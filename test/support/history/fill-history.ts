@@ -1,10 +1,10 @@
 /** Fills a store's history to its bound, with entries of a usual size from the last 90 days. */
-import type { PluginStore } from "../../../src/apiserver/storage/plugin-store.ts";
-import { countEntriesAllowed } from "../../../src/capabilities/history/leader/record/plan.ts";
-import { entryKey, type StoredEntry } from "../../../src/capabilities/history/leader/record/stored-entry.ts";
-import type { Clock } from "../../../src/lib/clock.ts";
-import { epochMs } from "../../../src/lib/dates.ts";
-import { lifetimes } from "../../../src/lib/lifetimes.ts";
+import type { PluginStore } from "#apiserver/storage/plugin-store.ts";
+import { countEntriesAllowed } from "#capabilities/history/leader/record/plan.ts";
+import { entryKey, type StoredEntry } from "#capabilities/history/leader/record/stored-entry.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 
 const groupSize = 100;
 

@@ -1,15 +1,15 @@
 /** The fleet with two namespaces, and with a voter's history and all its checks for problems. */
-import { runtimeTimeZone } from "../../../src/api/rules/cron-job/time-zone.ts";
-import { readHistory } from "../../../src/capabilities/history/contract/read-history.ts";
-import { createSender } from "../../../src/client/reply.ts";
-import { SharedInformers } from "../../../src/client/shared-informers.ts";
-import { telemetryExtensions } from "../../../src/daemon/lists/telemetry.ts";
-import { openVoterHistory, type VoterHistory } from "../../../src/daemon/lists/voter-history.ts";
-import { assert } from "../../../src/lib/assert.ts";
-import { silentLogger } from "../../../src/lib/logger.ts";
-import { Telemetry } from "../../../src/telemetry/telemetry.ts";
-import { passTime } from "../lib/pass-time.ts";
-import { startTwoNamespaces } from "../two-namespaces.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { readHistory } from "#capabilities/history/contract/read-history.ts";
+import { createSender } from "#client/reply.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { telemetryExtensions } from "#daemon/lists/telemetry.ts";
+import { openVoterHistory, type VoterHistory } from "#daemon/lists/voter-history.ts";
+import { assert } from "#lib/assert.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { Telemetry } from "#telemetry/telemetry.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import { startTwoNamespaces } from "#test/support/two-namespaces.ts";
 
 const ignore = () => {};
 

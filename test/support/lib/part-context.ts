@@ -1,6 +1,6 @@
-import type { Clock } from "../../../src/lib/clock.ts";
-import { type Logger, silentLogger } from "../../../src/lib/logger.ts";
-import { HealthTable } from "../../../src/lib/parts/health-table.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type Logger, silentLogger } from "#lib/logger.ts";
+import { HealthTable } from "#lib/parts/health-table.ts";
 
 /** A context for a part under test, with its own health table. */
 export function partContext(clock: Clock, log: Logger = silentLogger) {

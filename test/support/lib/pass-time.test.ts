@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { expect, it } from "vitest";
-import { delay } from "../../../src/lib/clock.ts";
+import { delay } from "#lib/clock.ts";
 import { passTime } from "./pass-time.ts";
 import { VirtualClock } from "./virtual-clock.ts";
 

@@ -1,7 +1,7 @@
 /** Virtual time for code that uses real files. It does not wait for sockets or child processes. */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { assert } from "../../../src/lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { eventually } from "./eventually.ts";
 import { isUsingFiles } from "./file-work.ts";
 import type { VirtualClock } from "./virtual-clock.ts";

@@ -1,5 +1,5 @@
-import type { Clock } from "../../../src/lib/clock.ts";
-import { type FleetDate, fleetDate } from "../../../src/lib/dates.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type FleetDate, fleetDate } from "#lib/dates.ts";
 import { VirtualClock } from "./virtual-clock.ts";
 
 /** A machine's clock in virtual time, whose date can be set apart from its monotonic time. */

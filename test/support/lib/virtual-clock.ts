@@ -1,5 +1,5 @@
-import type { Clock } from "../../../src/lib/clock.ts";
-import { type FleetDate, fleetDate } from "../../../src/lib/dates.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type FleetDate, fleetDate } from "#lib/dates.ts";
 
 /** A clock that a test advances. Timers that are due at the same time run in the order in which they were set. */
 export class VirtualClock implements Clock {

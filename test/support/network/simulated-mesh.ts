@@ -2,19 +2,13 @@
  * Boards that run the real decisions about their paths, on a model of WireGuard and of routers that forget. Time passes in
  * steps, and all boards with a link see a changed Node at once.
  */
-import { siteLabel } from "../../../src/api/board-labels.ts";
-import { type Lan, placeReport } from "../../../src/api/board-place.ts";
-import { endpointAnnotation, publicKeyAnnotation } from "../../../src/api/mesh-annotations.ts";
-import { doorbellAddress, type PeerNote, type TunnelPeer } from "../../../src/network/ports.ts";
-import { type QuietFindings, QuietPaths } from "../../../src/network/reachability/quiet-paths.ts";
-import {
-  type Mesh,
-  type MeshNode,
-  type MeshRequest,
-  type MeshVoter,
-  planMesh,
-} from "../../../src/network/render/mesh.ts";
-import { isDoorbell, renderPeerChanges } from "../../../src/network/render/peer-changes.ts";
+import { siteLabel } from "#api/board-labels.ts";
+import { type Lan, placeReport } from "#api/board-place.ts";
+import { endpointAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import { doorbellAddress, type PeerNote, type TunnelPeer } from "#network/ports.ts";
+import { type QuietFindings, QuietPaths } from "#network/reachability/quiet-paths.ts";
+import { type Mesh, type MeshNode, type MeshRequest, type MeshVoter, planMesh } from "#network/render/mesh.ts";
+import { isDoorbell, renderPeerChanges } from "#network/render/peer-changes.ts";
 
 export interface BoardPlan {
   /** The NAT router in front of the board; undefined for a public address. */

@@ -1,5 +1,5 @@
 /** Short descriptions of messages and entries, for the output of scenarios. */
-import type { Entry, Message, MessageOf } from "../../../src/raft/message.ts";
+import type { Entry, Message, MessageOf } from "#raft/message.ts";
 
 export function describeMessage(message: Message): string {
   return `${message.from}->${message.to} ${message.type} term=${message.term} ${describeBody(message)}`.trimEnd();

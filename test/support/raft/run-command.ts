@@ -1,14 +1,14 @@
 /** The commands of scenarios, run on a `ScenarioCluster`. */
-import { campaign, suspectLeader } from "../../../src/raft/election.ts";
-import { lastIndex, lastTerm } from "../../../src/raft/log.ts";
-import type { Message, Peer, PeerId } from "../../../src/raft/message.ts";
-import { propose, proposeConfiguration } from "../../../src/raft/propose.ts";
-import { peersOf, votersOf } from "../../../src/raft/raft.ts";
-import { requestRead } from "../../../src/raft/read-index.ts";
-import { becomeCandidate } from "../../../src/raft/role.ts";
-import { send } from "../../../src/raft/send.ts";
-import { tick } from "../../../src/raft/tick.ts";
-import { transferLeadership } from "../../../src/raft/transfer.ts";
+import { campaign, suspectLeader } from "#raft/election.ts";
+import { lastIndex, lastTerm } from "#raft/log.ts";
+import type { Message, Peer, PeerId } from "#raft/message.ts";
+import { propose, proposeConfiguration } from "#raft/propose.ts";
+import { peersOf, votersOf } from "#raft/raft.ts";
+import { requestRead } from "#raft/read-index.ts";
+import { becomeCandidate } from "#raft/role.ts";
+import { send } from "#raft/send.ts";
+import { tick } from "#raft/tick.ts";
+import { transferLeadership } from "#raft/transfer.ts";
 import type { ScenarioCluster } from "./scenario-cluster.ts";
 
 interface Arguments {

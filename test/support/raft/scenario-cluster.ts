@@ -1,9 +1,9 @@
 /** A cluster for scenarios. Messages wait until a command delivers them, and each is printed on one line. */
-import { seededRandom } from "../../../src/lib/random.ts";
-import { checkInvariants, invariantOneLeaderPerTerm } from "../../../src/raft/invariants.ts";
-import { lastIndex } from "../../../src/raft/log.ts";
-import type { Entry, EntryPosition, HardState, Message, Peer, PeerId } from "../../../src/raft/message.ts";
-import { createRaft, defaultRaftTuning, peersOf, type Raft, type RaftTuning } from "../../../src/raft/raft.ts";
+import { seededRandom } from "#lib/random.ts";
+import { checkInvariants, invariantOneLeaderPerTerm } from "#raft/invariants.ts";
+import { lastIndex } from "#raft/log.ts";
+import type { Entry, EntryPosition, HardState, Message, Peer, PeerId } from "#raft/message.ts";
+import { createRaft, defaultRaftTuning, peersOf, type Raft, type RaftTuning } from "#raft/raft.ts";
 import {
   compactLog,
   markPersisted,
@@ -12,9 +12,9 @@ import {
   takeReady,
   takeSnapshotRequests,
   takeUrgent,
-} from "../../../src/raft/ready.ts";
-import { broadcastCommit, sendSnapshot } from "../../../src/raft/replication.ts";
-import { step } from "../../../src/raft/step.ts";
+} from "#raft/ready.ts";
+import { broadcastCommit, sendSnapshot } from "#raft/replication.ts";
+import { step } from "#raft/step.ts";
 import { describeEntries, describeMessage } from "./describe.ts";
 
 interface Disk {

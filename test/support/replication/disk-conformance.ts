@@ -1,6 +1,6 @@
 /** The conformance tests for every implementation of `Disk`. */
 import { describe, expect, it } from "vitest";
-import type { Disk } from "../../../src/replication/log/disk.ts";
+import type { Disk } from "#replication/log/disk.ts";
 
 export interface DiskFixture {
   readonly disk: Disk;

@@ -1,7 +1,7 @@
 /** A disk in memory, whose files a test can damage. */
 import { crc32 } from "node:zlib";
-import type { Disk, DiskFile } from "../../../src/replication/log/disk.ts";
-import { DiskFullError } from "../../../src/replication/ports.ts";
+import type { Disk, DiskFile } from "#replication/log/disk.ts";
+import { DiskFullError } from "#replication/ports.ts";
 
 export interface DiskWrite {
   readonly name: string;

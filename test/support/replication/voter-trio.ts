@@ -1,12 +1,12 @@
 /** Three real voters in one process, with reliable messages and a virtual clock. */
-import { silentLogger } from "../../../src/lib/logger.ts";
-import { seededRandom } from "../../../src/lib/random.ts";
-import { openReplicatedStore } from "../../../src/replication/open-replicated-store.ts";
-import type { Member, VoterChannel, VoterId, VoterTransport } from "../../../src/replication/ports.ts";
-import type { ReplicatedVoter } from "../../../src/replication/replicated-voter.ts";
-import type { ReplicationTuning } from "../../../src/replication/tuning.ts";
-import { VirtualClock } from "../lib/virtual-clock.ts";
-import { MemoryStateBackend, MemoryDisk as StateDisk } from "../store/memory-state-backend.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { openReplicatedStore } from "#replication/open-replicated-store.ts";
+import type { Member, VoterChannel, VoterId, VoterTransport } from "#replication/ports.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
+import type { ReplicationTuning } from "#replication/tuning.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { MemoryStateBackend, MemoryDisk as StateDisk } from "#test/support/store/memory-state-backend.ts";
 import { MemoryDisk } from "./memory-disk.ts";
 
 type Handler = (from: VoterId, channel: VoterChannel, payload: Uint8Array) => void;

@@ -1,7 +1,7 @@
 /** A state machine with a simple log, for tests that apply transactions one by one. */
-import type { StateBackend } from "../../../src/store/state-backend.ts";
-import { StateMachine } from "../../../src/store/state-machine.ts";
-import { type Mutation, revision, type Txn, type TxnResult } from "../../../src/store/types.ts";
+import type { StateBackend } from "#store/state-backend.ts";
+import { StateMachine } from "#store/state-machine.ts";
+import { type Mutation, revision, type Txn, type TxnResult } from "#store/types.ts";
 import { MemoryDisk, MemoryStateBackend } from "./memory-state-backend.ts";
 
 export class DrivenMachine {

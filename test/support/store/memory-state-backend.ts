@@ -1,5 +1,5 @@
 /** A backend in memory with a separate disk, to simulate crashes that lose unfinished writes. */
-import type { BackendEntry, BackendOperation, BackendRange, StateBackend } from "../../../src/store/state-backend.ts";
+import type { BackendEntry, BackendOperation, BackendRange, StateBackend } from "#store/state-backend.ts";
 
 /** The data that survives a crash. Give it to a second backend to start again. */
 export class MemoryDisk {

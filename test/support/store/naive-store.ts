@@ -10,7 +10,7 @@ import {
   type StoreEvent,
   type Txn,
   type TxnResult,
-} from "../../../src/store/types.ts";
+} from "#store/types.ts";
 
 export class NaiveStore {
   compacted = revision(0);

@@ -1,6 +1,6 @@
 /** The conformance tests for every implementation of `StateBackend`. */
 import { describe, expect, it } from "vitest";
-import type { BackendEntry, BackendOperation, BackendRange, StateBackend } from "../../../src/store/state-backend.ts";
+import type { BackendEntry, BackendOperation, BackendRange, StateBackend } from "#store/state-backend.ts";
 
 export interface BackendFixture {
   readonly backend: StateBackend;

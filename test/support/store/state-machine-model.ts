@@ -1,15 +1,9 @@
 /** Random histories of a state machine on any backend, compared step by step with the naive store. */
 import * as fc from "fast-check";
 import { expect } from "vitest";
-import type { StateBackend } from "../../../src/store/state-backend.ts";
-import { StateMachine } from "../../../src/store/state-machine.ts";
-import {
-  type Command,
-  type Revision,
-  RevisionUnavailableError,
-  revision,
-  SlowWatcherError,
-} from "../../../src/store/types.ts";
+import type { StateBackend } from "#store/state-backend.ts";
+import { StateMachine } from "#store/state-machine.ts";
+import { type Command, type Revision, RevisionUnavailableError, revision, SlowWatcherError } from "#store/types.ts";
 import { NaiveStore } from "./naive-store.ts";
 import { WatchCollector } from "./watch-collector.ts";
 

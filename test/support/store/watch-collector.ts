@@ -1,6 +1,6 @@
 /** Collects the events of a watch, and checks that it delivers whole revisions, once and in order. */
-import { assert } from "../../../src/lib/assert.ts";
-import type { Revision, StoreEvent, StoreReader } from "../../../src/store/types.ts";
+import { assert } from "#lib/assert.ts";
+import type { Revision, StoreEvent, StoreReader } from "#store/types.ts";
 
 export class WatchCollector {
   readonly events: StoreEvent[] = [];

@@ -1,8 +1,8 @@
 /** A moment, an application and a summary of problems, for the tests of `attention`. */
 
-import type { RolloutTelemetry } from "../../../src/protocol/telemetry/workload-telemetry.ts";
-import type { AttentionPlan } from "../../../src/telemetry/attention/plan.ts";
-import type { Application } from "../../../src/telemetry/verdicts/application.ts";
+import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
+import type { AttentionPlan } from "#telemetry/attention/plan.ts";
+import type { Application } from "#telemetry/verdicts/application.ts";
 
 export const nowMs = Date.UTC(2026, 10, 30, 8, 0, 0);
 export const now = new Date(nowMs).toISOString();

@@ -1,15 +1,8 @@
 /** Kubernetes' named formats: `!format.dns1123Label().validate(self.name).hasValue()`. */
 import { type Environment, Optional } from "@marcbachmann/cel-js";
-import { isBase64 } from "../../../api/meta/base64.ts";
-import { parseTime } from "../../../api/meta/time.ts";
-import {
-  dns1035Label,
-  dnsLabel,
-  dnsSubdomain,
-  labelKey,
-  labelValue,
-  type TextRule,
-} from "../../../api/validation/names.ts";
+import { isBase64 } from "#api/meta/base64.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { dns1035Label, dnsLabel, dnsSubdomain, labelKey, labelValue, type TextRule } from "#api/validation/names.ts";
 
 const sync = { async: false } as const;
 

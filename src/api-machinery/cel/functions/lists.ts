@@ -1,6 +1,6 @@
 /** The list and set functions that Kubernetes adds to CEL. */
 import type { Environment } from "@marcbachmann/cel-js";
-import { sameJson } from "../../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { chargeCost, chargeForReading } from "../metered.ts";
 
 const sync = { async: false } as const;

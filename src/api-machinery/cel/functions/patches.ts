@@ -1,6 +1,6 @@
 /** The `Object{…}` and `JSONPatch{…}` values of CEL expressions, and their conversion to JSON. */
 import { type Environment, Optional } from "@marcbachmann/cel-js";
-import { base64OfBytes } from "../../../api/meta/base64.ts";
+import { base64OfBytes } from "#api/meta/base64.ts";
 
 const sync = { async: false } as const;
 

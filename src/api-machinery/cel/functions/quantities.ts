@@ -1,6 +1,6 @@
 /** Kubernetes' quantities in expressions: `quantity("1Gi").isLessThan(quantity("2Gi"))`. */
 import type { Environment } from "@marcbachmann/cel-js";
-import { addQuantities, formatQuantity, parseQuantity, type Quantity } from "../../../api/meta/quantity.ts";
+import { addQuantities, formatQuantity, parseQuantity, type Quantity } from "#api/meta/quantity.ts";
 
 const sync = { async: false } as const;
 const nanoPerUnit = 1_000_000_000n;

@@ -2,8 +2,8 @@
 
 import type { Environment } from "@marcbachmann/cel-js";
 import { RE2JS } from "re2js";
-import { checkPatternSize, patternSize } from "../../../api/validation/pattern-size.ts";
-import { memoizeByText } from "../../../lib/memoize-by-text.ts";
+import { checkPatternSize, patternSize } from "#api/validation/pattern-size.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
 import { chargeCost } from "../metered.ts";
 
 const sync = { async: false } as const;

@@ -1,11 +1,5 @@
 import { describe, expect, it } from "vitest";
-import {
-  cells,
-  created,
-  createErrors,
-  kindUnderTest,
-  updateErrors,
-} from "../../../../test/support/api/kind-under-test.ts";
+import { cells, created, createErrors, kindUnderTest, updateErrors } from "#test/support/api/kind-under-test.ts";
 
 const metadata = { name: "policy" };
 const group = "admissionregistration.k8s.io";

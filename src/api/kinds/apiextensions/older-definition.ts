@@ -3,7 +3,7 @@
  * the spec, and the schema is optional.
  */
 import { z } from "zod";
-import { sameJson } from "../../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { defineVersion } from "../../define-version.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { define, flag, requiredText, text, textList } from "../../meta/schema.ts";

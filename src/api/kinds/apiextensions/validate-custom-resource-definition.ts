@@ -1,5 +1,5 @@
 /** Validates CustomResourceDefinitions and their updates. */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { validateColumns } from "../../custom/validate-columns.ts";
 import { validateStructure } from "../../custom/validate-structure.ts";
 import { type Condition, isConditionTrue } from "../../meta/condition.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { cells, created, createErrors } from "../../../../test/support/api/kind-under-test.ts";
+import { cells, created, createErrors } from "#test/support/api/kind-under-test.ts";
 import { apiServiceResource } from "./api-service.ts";
 
 const spec = { group: "example.com", version: "v1", groupPriorityMinimum: 1000, versionPriority: 100 };

@@ -1,6 +1,6 @@
 /** The schemas of a DaemonSet's spec, update strategy and status. */
 import { z } from "zod";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { conditionStatusSchema } from "../../meta/condition.ts";
 import { intOrStringSchema } from "../../meta/int-or-string.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";

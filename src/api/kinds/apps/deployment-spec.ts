@@ -1,6 +1,6 @@
 /** The spec of a Deployment, with the rules for replacing its pods. */
 import { z } from "zod";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { intOrStringSchema } from "../../meta/int-or-string.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";
 import { define, definitionPrefix, flag, int32, int32Value, withPatchStrategy } from "../../meta/schema.ts";

@@ -1,6 +1,6 @@
 /** The spec of a StatefulSet: numbered pods, each with its own claims. */
 import { z } from "zod";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { intOrStringSchema } from "../../meta/int-or-string.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";
 import { templateMetaSchema } from "../../meta/object-meta.ts";

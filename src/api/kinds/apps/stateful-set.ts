@@ -1,5 +1,5 @@
 import type { z } from "zod";
-import { sameJson } from "../../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { defineResource } from "../../define-resource.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { count, define, definitionPrefix, int32, int64, text } from "../../meta/schema.ts";

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { sameJson } from "../../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { defineVersion } from "../../define-version.ts";
 import { defineJsonAnnotation } from "../../meta/json-annotation.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";

@@ -4,8 +4,8 @@
  */
 
 import { z } from "zod";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { defineVersion } from "../../define-version.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { cells, created, createErrors, kindUnderTest } from "../../../../test/support/api/kind-under-test.ts";
+import { cells, created, createErrors, kindUnderTest } from "#test/support/api/kind-under-test.ts";
 
 const metadata = { name: "web", namespace: "default" };
 const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };

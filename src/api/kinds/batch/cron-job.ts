@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { type Column, defineResource } from "../../define-resource.ts";
 import { defineVersion } from "../../define-version.ts";
 import { hostnameWarnings } from "../../effects/typing-warnings.ts";

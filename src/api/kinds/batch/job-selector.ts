@@ -1,5 +1,5 @@
 /** The labels that a Job uses to select its pods. They include the Job's uid, so that Jobs never share pods. */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { ObjectMeta } from "../../meta/object-meta.ts";
 import type { JobSpec } from "./job-spec.ts";
 

@@ -1,7 +1,7 @@
 /** Validates Jobs and their updates. */
 
-import { ownValue } from "../../../lib/own-value.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 import { matchesLabelSelector } from "../../selectors/label-selector.ts";
 import { type Cause, invalid, required, tooLong } from "../../validation/cause.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { sameJson } from "../../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { defineResource } from "../../define-resource.ts";
 import { base64OfText } from "../../meta/base64.ts";
 import { conditionStatusSchema } from "../../meta/condition.ts";

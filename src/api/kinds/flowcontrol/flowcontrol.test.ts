@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { cells, created, createErrors, kindUnderTest } from "../../../../test/support/api/kind-under-test.ts";
+import { cells, created, createErrors, kindUnderTest } from "#test/support/api/kind-under-test.ts";
 
 const apiVersion = "flowcontrol.apiserver.k8s.io/v1";
 const metadata = { name: "batch" };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { cells } from "../../../../test/support/api/kind-under-test.ts";
+import { cells } from "#test/support/api/kind-under-test.ts";
 import { nodeMetricsResource } from "./node-metrics.ts";
 import { podMetricsResource } from "./pod-metrics.ts";
 

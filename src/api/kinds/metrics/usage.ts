@@ -1,5 +1,5 @@
 /** How much of each resource is used, and how tables show it. */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Column } from "../../define-resource.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 import { addQuantities, formatQuantity, parseQuantity, quantitySchema } from "../../meta/quantity.ts";

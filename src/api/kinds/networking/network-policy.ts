@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { contains, parseNetwork } from "../../../lib/ipv4.ts";
+import { contains, parseNetwork } from "#lib/ipv4.ts";
 import { defineResource } from "../../define-resource.ts";
 import { intOrStringSchema } from "../../meta/int-or-string.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";

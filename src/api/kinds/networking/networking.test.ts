@@ -1,11 +1,5 @@
 import { describe, expect, it } from "vitest";
-import {
-  cells,
-  created,
-  createErrors,
-  kindUnderTest,
-  updateErrors,
-} from "../../../../test/support/api/kind-under-test.ts";
+import { cells, created, createErrors, kindUnderTest, updateErrors } from "#test/support/api/kind-under-test.ts";
 
 const apiVersion = "networking.k8s.io/v1";
 const metadata = { name: "web", namespace: "default" };

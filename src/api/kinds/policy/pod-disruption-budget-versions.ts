@@ -3,7 +3,7 @@
  * but all pods in `v1`, so the conversion replaces it by a selector with the same meaning.
  */
 import type { z } from "zod";
-import { sameJson } from "../../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { defineVersion } from "../../define-version.ts";
 import type { LabelSelector } from "../../meta/label-selector.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";

@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { canonicalJson } from "../../../lib/canonical-json.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { defineResource } from "../../define-resource.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
 import { atomic, define, definitionPrefix, flag, requiredText, stringMap, textList } from "../../meta/schema.ts";

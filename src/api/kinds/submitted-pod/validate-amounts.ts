@@ -1,6 +1,6 @@
 /** Validates the resources of a pod and its containers: devices, huge pages, resource claims and pod-level limits. */
 
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { parseQuantity } from "../../meta/quantity.ts";
 import type { Cause } from "../../validation/cause.ts";
 import { forbidden, invalid, markAsWarnings, notFound, required } from "../../validation/cause.ts";

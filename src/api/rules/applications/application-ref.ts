@@ -1,5 +1,5 @@
 /** Tells to which application a workload belongs: to a Compose project, to a Helm release, or to none but itself. */
-import { UsageError } from "../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 /** On every object of a Compose project; an apply prunes by it. */
 export const composeProjectLabel = "bramble.io/compose-project";

@@ -1,5 +1,5 @@
 /** The type of time zones, and an implementation that uses the JavaScript runtime's tables. */
-import { memoizeByText } from "../../../lib/memoize-by-text.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
 
 /** How far the zone is ahead of UTC at that moment, in milliseconds. */
 export type TimeZone = (atMs: number) => number;

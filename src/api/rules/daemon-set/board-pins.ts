@@ -1,6 +1,6 @@
 /** Reads the pins that keep boards on a revision of a DaemonSet (docs/design/rollouts.md). */
 import { z } from "zod";
-import { memoize } from "../../../lib/memoize.ts";
+import { memoize } from "#lib/memoize.ts";
 import { type AnnotatedObject, defineJsonAnnotation } from "../../meta/json-annotation.ts";
 import { timeValue } from "../../meta/time.ts";
 

@@ -1,5 +1,5 @@
 /** Decides whether a node runs a DaemonSet's pod. */
-import { sameJson } from "../../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { Node } from "../../kinds/node.ts";
 import { isNodeReady } from "../../kinds/node.ts";
 import { notReadyTaint, unreachableTaint } from "../scheduling/board-taints.ts";

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { canonicalJson } from "../../../lib/canonical-json.ts";
-import { hashName } from "../../../lib/hash-name.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
+import { hashName } from "#lib/hash-name.ts";
 import { type DaemonSet, daemonSetResource } from "../../kinds/apps/daemon-set.ts";
 import { parseOrRefuse } from "../../parse-object.ts";
 import { templateHash } from "./template-hash.ts";

@@ -1,6 +1,6 @@
-import { canonicalJson } from "../../../lib/canonical-json.ts";
-import { hashName } from "../../../lib/hash-name.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
+import { hashName } from "#lib/hash-name.ts";
+import { memoize } from "#lib/memoize.ts";
 import { withPodDefaults } from "../../kinds/pod-defaults.ts";
 import type { PodTemplateSpec } from "../../kinds/pod-template.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";

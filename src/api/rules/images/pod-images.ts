@@ -1,5 +1,5 @@
 /** The images of a pod, and the names of the objects that pin each image to a build. */
-import { contentVersion } from "../../../lib/content-version.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import { containersOf } from "../../kinds/pod-state.ts";
 import { controllerOf } from "../../meta/owner.ts";

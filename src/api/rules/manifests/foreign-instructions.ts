@@ -2,7 +2,7 @@
  * The labels and annotations with which people protect an object from Flux, Argo CD, Helm and Watchtower. Bramble does
  * those tools' work, so it obeys each of them, or reports that it does not. `docs/other-tools.md` lists them all.
  */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 /** What Bramble does about an instruction, in the words of the manual. */
 export const instructionEffects = {

@@ -1,6 +1,6 @@
 /** Objects of any kind in manifests and responses. Only the common fields are parsed; the rest is kept unchanged. */
 import { z } from "zod";
-import { UsageError } from "../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { isPlainObject } from "../../meta/schema.ts";
 
 const managerSchema = z.looseObject({

@@ -1,6 +1,6 @@
 /** Finds the ConfigMaps and Secrets that a prune must leave, because pods or revisions name them. Pure. */
 import { z } from "zod";
-import { sameJson } from "../../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { resourceOfKind } from "../../api-path.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import { isPodActive } from "../../kinds/pod-state.ts";

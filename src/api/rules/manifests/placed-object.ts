@@ -1,5 +1,5 @@
 /** Objects of manifests with their files and lines, for messages. */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { PlainObject } from "./manifest-object.ts";
 
 /** An object of a manifest, with its location for messages. */

@@ -1,5 +1,5 @@
 /** The error for a manifest whose kind the fleet lacks. For the kinds of well-known add-ons, it names what to write instead. */
-import { UsageError } from "../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 const source = "write a ManifestSource, which follows a git repository";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { makeNamespace, makePod, makePolicy } from "../../../../test/support/client/objects.ts";
+import { makeNamespace, makePod, makePolicy } from "#test/support/client/objects.ts";
 import type { NetworkPolicyPeer } from "../../kinds/networking/network-policy.ts";
 import { podIsolation } from "./pod-isolation.ts";
 import { collectAllPeers, describePeer, peerGroupId } from "./policy-peers.ts";

@@ -1,5 +1,5 @@
 /** Computes the traffic that a pod is allowed by all NetworkPolicies that select it. */
-import { formatPrefix, parseNetwork } from "../../../lib/ipv4.ts";
+import { formatPrefix, parseNetwork } from "#lib/ipv4.ts";
 import type { Protocol } from "../../kinds/container.ts";
 import { findNamedPort } from "../../kinds/named-port.ts";
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from "../../kinds/networking/network-policy.ts";

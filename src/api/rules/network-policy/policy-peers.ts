@@ -2,7 +2,7 @@
  * Sorts pods into peer groups: each group is the pods that one `from` or `to` entry of a NetworkPolicy selects. Voters
  * and boards compute the same groups, so a board does not need the labels of other boards' pods.
  */
-import { contentVersion } from "../../../lib/content-version.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import type { Protocol } from "../../kinds/container.ts";
 import { findNamedPort } from "../../kinds/named-port.ts";
 import type { NetworkPolicy, NetworkPolicyPeer } from "../../kinds/networking/network-policy.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { makePolicy } from "../../../../test/support/client/objects.ts";
+import { makePolicy } from "#test/support/client/objects.ts";
 import type { NetworkPolicyPeer } from "../../kinds/networking/network-policy.ts";
 import { collectAllPeers } from "./policy-peers.ts";
 import { groupsOfProxies } from "./proxy-peers.ts";

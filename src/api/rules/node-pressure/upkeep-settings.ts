@@ -1,6 +1,6 @@
 /** How a board keeps memory and disk space free: settings of a kubelet, with defaults for a card of 16 GB and 512 MB of memory. */
 
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { parseQuantity, quantityValue } from "../../meta/quantity.ts";
 
 /** The eviction signals, in the order in which a board handles them. */

@@ -1,5 +1,5 @@
 /** The Pod Security levels that a namespace's labels set. */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { type Cause, invalid, notSupported } from "../../validation/cause.ts";
 import { type PodSecurityPolicy, podSecurityLevels } from "./evaluate.ts";
 

@@ -1,5 +1,5 @@
 /** Finds pods that cannot run on one board because they ask for the same of its ports. */
-import { memoize } from "../../../lib/memoize.ts";
+import { memoize } from "#lib/memoize.ts";
 import { type HostPort, hostPortsOf } from "../../kinds/host-ports.ts";
 import type { Pod } from "../../kinds/pod.ts";
 

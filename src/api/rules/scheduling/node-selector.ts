@@ -1,5 +1,5 @@
 /** Matches node selectors against the labels and fields of a node. */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Node } from "../../kinds/node.ts";
 import type { NodeSelector, NodeSelectorRequirement, NodeSelectorTerm } from "../../kinds/node-selector.ts";
 import { matchesRequirement } from "../../selectors/label-selector.ts";

@@ -1,5 +1,5 @@
 /** Matches the pods that another pod's affinity, anti-affinity or spread constraints select. */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Affinity, PodAffinityTerm } from "../../kinds/affinity.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import type { LabelSelector } from "../../meta/label-selector.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { makePod } from "../../../../test/support/client/objects.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { podDemand } from "./resource-demand.ts";
 
 const container = (name: string, memory: string, more: object = {}) => ({

@@ -1,6 +1,6 @@
 /** Adds up the resources that pods request, and reads what a board can allocate. */
-import { memoize } from "../../../lib/memoize.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import { memoize } from "#lib/memoize.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Node } from "../../kinds/node.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import { nanoToMilli, nanoToWholeUnits, quantityMilliValue, quantityValue } from "../../meta/quantity.ts";

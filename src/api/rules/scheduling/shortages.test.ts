@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { makeNode, makePod } from "../../../../test/support/client/objects.ts";
+import { makeNode, makePod } from "#test/support/client/objects.ts";
 import { findShortages, hasSpace } from "./shortages.ts";
 
 const camera = "example.com/camera";

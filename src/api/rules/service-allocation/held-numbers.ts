@@ -1,5 +1,5 @@
 /** The cluster IPs and node ports that Services use, read from the Services themselves. */
-import { parseAddress } from "../../../lib/ipv4.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 import type { Service } from "../../kinds/service.ts";
 import { needsAddress, usesNodePorts } from "../../kinds/service-needs.ts";
 

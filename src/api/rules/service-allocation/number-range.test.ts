@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { formatAddress } from "../../../lib/ipv4.ts";
-import { seededRandom } from "../../../lib/random.ts";
+import { formatAddress } from "#lib/ipv4.ts";
+import { seededRandom } from "#lib/random.ts";
 import { chooseFreeNumber, isInRange, type NumberRange, staticBandSize } from "./number-range.ts";
 import { nodePorts, serviceAddresses } from "./ranges.ts";
 

@@ -1,5 +1,5 @@
 /** A range of numbers to allocate from. The lower band is left for clients that choose a number themselves. */
-import type { Random } from "../../../lib/random.ts";
+import type { Random } from "#lib/random.ts";
 
 export interface NumberRange {
   readonly first: number;

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { formatAddress, parseAddress } from "../../../lib/ipv4.ts";
-import { seededRandom } from "../../../lib/random.ts";
+import { formatAddress, parseAddress } from "#lib/ipv4.ts";
+import { seededRandom } from "#lib/random.ts";
 import { ApiError } from "../../api-error.ts";
 import { type Service, serviceResource } from "../../kinds/service.ts";
 import { HeldNumbers, type NumbersInUse } from "./held-numbers.ts";

@@ -1,6 +1,6 @@
 /** Plans the addresses and node ports of a Service, and refuses those that it may not have. */
-import { formatAddress, parseAddress } from "../../../lib/ipv4.ts";
-import type { Random } from "../../../lib/random.ts";
+import { formatAddress, parseAddress } from "#lib/ipv4.ts";
+import type { Random } from "#lib/random.ts";
 import { ApiError } from "../../api-error.ts";
 import { type Service, serviceResource } from "../../kinds/service.ts";
 import { allocatesNodePorts, needsAddress, needsHealthCheckPort, usesNodePorts } from "../../kinds/service-needs.ts";

@@ -1,5 +1,5 @@
 /** The ranges of cluster IPs and node ports for Services. */
-import { parsePrefix } from "../../../lib/ipv4.ts";
+import { parsePrefix } from "#lib/ipv4.ts";
 import { type NumberRange, staticBandSize } from "./number-range.ts";
 
 /** Returns a CIDR's usable addresses as numbers. The lowest are kept for manual assignment, as in KEP-3070. */

@@ -1,5 +1,5 @@
 /** Tells the paths of a board that can hold an application's data from those of the system. */
-import { isWithin } from "../../../lib/is-within.ts";
+import { isWithin } from "#lib/is-within.ts";
 
 /** System directories. Neither they nor their subdirectories hold application data. */
 const systemTrees = [

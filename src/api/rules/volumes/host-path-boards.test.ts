@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { makeVolume } from "../../../../test/support/client/objects.ts";
+import { makeVolume } from "#test/support/client/objects.ts";
 import { isTiedByUse } from "./host-path-boards.ts";
 import { nodeAffinityForBoard } from "./volume-board.ts";
 

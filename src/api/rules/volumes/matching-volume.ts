@@ -1,6 +1,6 @@
 /** Finds the best existing volume for a claim. */
 
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Node } from "../../kinds/node.ts";
 import type { PersistentVolume } from "../../kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../kinds/persistent-volume-claim.ts";

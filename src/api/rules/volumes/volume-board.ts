@@ -1,5 +1,5 @@
 /** Finds the board that has a volume, and the boards that a StorageClass allows. */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Node } from "../../kinds/node.ts";
 import type { PersistentVolume } from "../../kinds/persistent-volume.ts";
 import type { StorageClass } from "../../kinds/storage/storage-class.ts";

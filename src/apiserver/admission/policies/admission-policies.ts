@@ -1,14 +1,14 @@
 /** Applies ValidatingAdmissionPolicies to requests, with Kubernetes' messages, which name the policy and its binding. */
-import { ApiError } from "../../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import {
   type ValidatingAdmissionPolicy,
   type ValidatingAdmissionPolicyBinding,
   validatingAdmissionPolicyBindingResource,
   validatingAdmissionPolicyResource,
-} from "../../../api/kinds/admissionregistration/validating-admission-policy.ts";
-import { isValidatingPolicy, isValidatingPolicyBinding } from "../../../api/kinds/kind-guards.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { messageOf } from "../../../lib/errors.ts";
+} from "#api/kinds/admissionregistration/validating-admission-policy.ts";
+import { isValidatingPolicy, isValidatingPolicyBinding } from "#api/kinds/kind-guards.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { Submitted } from "../admission.ts";
 import { type ReviewedRequest, reviewedRequest } from "../webhooks/reviewed-request.ts";
 import type { Matched } from "../webhooks/rule-index.ts";

@@ -1,8 +1,8 @@
 /** Admission policies of one kind and their bindings, kept in memory by watches. */
-import type { MatchResources } from "../../../api/kinds/admissionregistration/match-resources.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { type StoreKey, revision as toRevision } from "../../../store/types.ts";
+import type { MatchResources } from "#api/kinds/admissionregistration/match-resources.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { type StoreKey, revision as toRevision } from "#store/types.ts";
 import { FollowedIndex, type Index } from "../../storage/followed-index.ts";
 import { collectionPrefix } from "../../storage/object-key.ts";
 import type { ObjectStore } from "../../storage/object-store.ts";

@@ -1,8 +1,8 @@
 /** Evaluates the expressions of one ValidatingAdmissionPolicy for one request. */
-import type { MatchCondition } from "../../../api/kinds/admissionregistration/match-condition.ts";
-import type { ValidatingAdmissionPolicy } from "../../../api/kinds/admissionregistration/validating-admission-policy.ts";
-import type { RequestExpressions } from "../../../api-machinery/cel/request-expressions.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import type { MatchCondition } from "#api/kinds/admissionregistration/match-condition.ts";
+import type { ValidatingAdmissionPolicy } from "#api/kinds/admissionregistration/validating-admission-policy.ts";
+import type { RequestExpressions } from "#api-machinery/cel/request-expressions.ts";
+import { messageOf } from "#lib/errors.ts";
 
 type Spec = ValidatingAdmissionPolicy["spec"];
 

@@ -1,6 +1,6 @@
 /** MutatingAdmissionPolicies, as clients of the API meet them. */
 import { afterEach, describe, expect, it } from "vitest";
-import { TestApi } from "../../../../test/support/apiserver/test-api.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 const fleet = await TestApi.open();
 const group = "/apis/admissionregistration.k8s.io/v1";

@@ -1,17 +1,17 @@
 /** Changes objects as MutatingAdmissionPolicies say, with Kubernetes' messages, which name the policy and its binding. */
-import { ApiError } from "../../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import {
   type MutatingAdmissionPolicy,
   type MutatingAdmissionPolicyBinding,
   type Mutation,
   mutatingAdmissionPolicyBindingResource,
   mutatingAdmissionPolicyResource,
-} from "../../../api/kinds/admissionregistration/mutating-admission-policy.ts";
-import { isMutatingPolicy, isMutatingPolicyBinding } from "../../../api/kinds/kind-guards.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { Budget } from "../../../api-machinery/cel/metered.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+} from "#api/kinds/admissionregistration/mutating-admission-policy.ts";
+import { isMutatingPolicy, isMutatingPolicyBinding } from "#api/kinds/kind-guards.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Budget } from "#api-machinery/cel/metered.ts";
+import { messageOf } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { ObjectAdmissionRequest } from "../admission.ts";
 import type { Reinvocation } from "../webhooks/reinvocation.ts";
 import { reviewedRequest } from "../webhooks/reviewed-request.ts";
@@ -99,7 +99,7 @@ export class MutatingPolicies {
 
   /** Applies a policy's mutations in order, each to the result of the one before. */
   async #applyPolicy({ policy, param }: Invocation, request: ObjectAdmissionRequest): Promise<Outcome> {
-    const { requestBudget } = await import("../../../api-machinery/cel/request-expressions.ts");
+    const { requestBudget } = await import("#api-machinery/cel/request-expressions.ts");
     const budget = requestBudget();
     const reviewed = reviewedRequest(request, this.#services.convert);
     const expressions = (await policyExpressions(this.#services, policy, reviewed))(param, budget);
@@ -125,7 +125,7 @@ export class MutatingPolicies {
     request: ObjectAdmissionRequest,
     budget: Budget,
   ): Promise<ApiObject> {
-    const { applyTypedObject, applyTypedPatch } = await import("../../../api-machinery/cel/object-patches.ts");
+    const { applyTypedObject, applyTypedPatch } = await import("#api-machinery/cel/object-patches.ts");
     const reviewed = reviewedRequest(request, this.#services.convert);
     const form = reviewed.formOf(policy.resource);
     const shown = JSON.parse(JSON.stringify(await form.show(request.object)));

@@ -1,9 +1,9 @@
 /** Reads the objects that an admission policy gets as `params`. */
-import type { MutatingAdmissionPolicyBinding } from "../../../api/kinds/admissionregistration/mutating-admission-policy.ts";
-import type { ValidatingAdmissionPolicy } from "../../../api/kinds/admissionregistration/validating-admission-policy.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { apiVersionOfResource } from "../../../api/resource.ts";
-import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
+import type { MutatingAdmissionPolicyBinding } from "#api/kinds/admissionregistration/mutating-admission-policy.ts";
+import type { ValidatingAdmissionPolicy } from "#api/kinds/admissionregistration/validating-admission-policy.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { apiVersionOfResource } from "#api/resource.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
 import type { ServedKinds } from "../../custom-kinds/served-kinds.ts";
 import { objectKey } from "../../storage/object-key.ts";
 import { type ObjectStore, readCollection } from "../../storage/object-store.ts";

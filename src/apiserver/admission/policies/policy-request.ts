@@ -1,12 +1,12 @@
 /** Matches requests against admission policies, and prepares the variables of their expressions. */
-import type { AdmissionRule } from "../../../api/kinds/admissionregistration/admission-rule.ts";
-import type { MatchResources } from "../../../api/kinds/admissionregistration/match-resources.ts";
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../../api/resource.ts";
-import type { Budget } from "../../../api-machinery/cel/metered.ts";
-import type { NamedExpression, RequestExpressions } from "../../../api-machinery/cel/request-expressions.ts";
-import type { Logger } from "../../../lib/logger.ts";
+import type { AdmissionRule } from "#api/kinds/admissionregistration/admission-rule.ts";
+import type { MatchResources } from "#api/kinds/admissionregistration/match-resources.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { Budget } from "#api-machinery/cel/metered.ts";
+import type { NamedExpression, RequestExpressions } from "#api-machinery/cel/request-expressions.ts";
+import type { Logger } from "#lib/logger.ts";
 import type { Authorizer } from "../../authorization/authorizer.ts";
 import type { ServedKinds } from "../../custom-kinds/served-kinds.ts";
 import { objectKey } from "../../storage/object-key.ts";
@@ -57,7 +57,7 @@ export async function policyExpressions(
   { resource, spec }: PolicyView,
   request: ReviewedRequest,
 ): Promise<(param: ApiObject | null, budget?: Budget) => RequestExpressions> {
-  const { RequestExpressions, policyVariables } = await import("../../../api-machinery/cel/request-expressions.ts");
+  const { RequestExpressions, policyVariables } = await import("#api-machinery/cel/request-expressions.ts");
   const { object, oldObject, ...facts } = await buildReviewRequest(request, resource, request.formOf(resource));
   const isOfNamespaces = request.resource.plural === "namespaces" && request.resource.group === "";
   const namespaceObject =

@@ -1,8 +1,8 @@
 /** Builds the AdmissionReview request for a webhook, and parses the response. Does no I/O. */
 import { z } from "zod";
-import type { Identity } from "../../../api/exchange.ts";
-import type { ReviewVersion } from "../../../api/kinds/admissionregistration/review-versions.ts";
-import { apiStatusSchema } from "../../../api/meta/status.ts";
+import type { Identity } from "#api/exchange.ts";
+import type { ReviewVersion } from "#api/kinds/admissionregistration/review-versions.ts";
+import { apiStatusSchema } from "#api/meta/status.ts";
 import { parseAnswer } from "../../extensions/parse-answer.ts";
 import type { AskedOperation } from "./match-rule.ts";
 

@@ -1,8 +1,8 @@
 /** Admission webhooks over real HTTPS: a server of the test's own, to which every connection goes. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
-import { TestExtension } from "../../../../test/support/apiserver/extensions/test-extension.ts";
-import { administrator, type Loose, type LooseReply, TestApi } from "../../../../test/support/apiserver/test-api.ts";
+import { TestExtension } from "#test/support/apiserver/extensions/test-extension.ts";
+import { administrator, type Loose, type LooseReply, TestApi } from "#test/support/apiserver/test-api.ts";
 import { describeConnection } from "../../streams/connect-options.ts";
 
 type Response = Record<string, unknown>;

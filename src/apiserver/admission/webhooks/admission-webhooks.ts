@@ -2,12 +2,12 @@
  * Asks the webhooks of MutatingWebhookConfigurations, which may change an object, and those of
  * ValidatingWebhookConfigurations, which may only refuse a request. Messages are Kubernetes' own, and name the webhook.
  */
-import { ApiError } from "../../../api/api-error.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { applyJsonPatch } from "../../../api-machinery/patch/json-patch.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { applyJsonPatch } from "#api-machinery/patch/json-patch.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { Authorizer } from "../../authorization/authorizer.ts";
 import type { ServedKinds } from "../../custom-kinds/served-kinds.ts";
 import type { Extensions } from "../../extensions/extensions.ts";

@@ -1,7 +1,7 @@
 /** Asks one webhook about one request. */
-import { ApiError } from "../../../api/api-error.ts";
-import { chooseReviewVersion } from "../../../api/kinds/admissionregistration/review-versions.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import { chooseReviewVersion } from "#api/kinds/admissionregistration/review-versions.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { Extensions } from "../../extensions/extensions.ts";
 import { callWebhook, WebhookCallError } from "../../extensions/webhook-call.ts";
 import { type ReviewAnswer, type ReviewRequest, readAnswer, reviewText } from "./admission-review.ts";

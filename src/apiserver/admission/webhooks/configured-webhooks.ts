@@ -3,9 +3,9 @@ import {
   type MutatingWebhook,
   mutatingWebhookConfigurationResource,
   validatingWebhookConfigurationResource,
-} from "../../../api/kinds/admissionregistration/webhook-configuration.ts";
-import { isMutatingConfiguration, isValidatingConfiguration } from "../../../api/kinds/kind-guards.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
+} from "#api/kinds/admissionregistration/webhook-configuration.ts";
+import { isMutatingConfiguration, isValidatingConfiguration } from "#api/kinds/kind-guards.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import { type Matched, RuleIndex } from "./rule-index.ts";
 
 export interface ConfiguredWebhook {

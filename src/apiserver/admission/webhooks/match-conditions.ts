@@ -1,6 +1,6 @@
 /** Evaluates a webhook's CEL match conditions, which are checked after its rules and selectors. */
-import { ApiError } from "../../../api/api-error.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { Authorizer } from "../../authorization/authorizer.ts";
 import { buildReviewRequest } from "./ask-webhook.ts";
 import type { Candidate } from "./configured-webhooks.ts";
@@ -18,7 +18,7 @@ export async function conditionsHold(
 ): Promise<boolean> {
   const { matchConditions = [], failurePolicy } = webhook;
   if (matchConditions.length === 0) return true;
-  const { RequestExpressions, requestVariables } = await import("../../../api-machinery/cel/request-expressions.ts");
+  const { RequestExpressions, requestVariables } = await import("#api-machinery/cel/request-expressions.ts");
   const { object, oldObject, ...facts } = await buildReviewRequest(request, resource, request.formOf(resource));
   const values = { object, oldObject, request: facts };
   const expressions = new RequestExpressions(

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import type { AnyResource } from "../../../api/resource.ts";
-import { builtInKinds } from "../../../daemon/lists/kinds.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { type AskedResource, matchedVersion, ruleMatches } from "./match-rule.ts";
 
 const pods = {

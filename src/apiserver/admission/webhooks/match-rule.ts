@@ -1,6 +1,6 @@
 /** Matches the rules of webhooks and admission policies against a request. Does no I/O. */
-import type { AdmissionRule } from "../../../api/kinds/admissionregistration/admission-rule.ts";
-import type { AnyResource } from "../../../api/resource.ts";
+import type { AdmissionRule } from "#api/kinds/admissionregistration/admission-rule.ts";
+import type { AnyResource } from "#api/resource.ts";
 
 export type AskedOperation = "CREATE" | "UPDATE" | "DELETE" | "CONNECT";
 

@@ -1,12 +1,12 @@
 /** The form in which webhooks see an object. Some subresources use another kind, such as Scale. */
-import { scaleOf } from "../../../api/kinds/autoscaling/scale.ts";
-import { isPod } from "../../../api/kinds/kind-guards.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { parseObject } from "../../../api/parse-object.ts";
-import type { AnyResource } from "../../../api/resource.ts";
-import { type Subresource, subresourceEntry } from "../../../api/subresources.ts";
-import { causesText } from "../../../api/validation/cause.ts";
+import { scaleOf } from "#api/kinds/autoscaling/scale.ts";
+import { isPod } from "#api/kinds/kind-guards.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { parseObject } from "#api/parse-object.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { type Subresource, subresourceEntry } from "#api/subresources.ts";
+import { causesText } from "#api/validation/cause.ts";
 
 export interface ReviewedForm {
   readonly kind: { readonly group: string; readonly version: string; readonly kind: string };

@@ -1,6 +1,6 @@
 /** A request of any verb, in the form that admission webhooks receive. */
-import { isNamespace } from "../../../api/kinds/kind-guards.ts";
-import type { AnyResource } from "../../../api/resource.ts";
+import { isNamespace } from "#api/kinds/kind-guards.ts";
+import type { AnyResource } from "#api/resource.ts";
 import type { Submitted } from "../admission.ts";
 import { userInfoOf } from "./admission-review.ts";
 import { type ConvertObject, type ReviewedForm, reviewedForm } from "./reviewed-form.ts";

@@ -1,5 +1,5 @@
-import type { Identity } from "../../../api/exchange.ts";
-import type { AskedRight, RightAnswer } from "../../../api-machinery/cel/functions/rights.ts";
+import type { Identity } from "#api/exchange.ts";
+import type { AskedRight, RightAnswer } from "#api-machinery/cel/functions/rights.ts";
 import type { Authorizer } from "../../authorization/authorizer.ts";
 
 /** Implements the CEL variable `authorizer` for the request's user. */

@@ -1,9 +1,9 @@
 /** An in-memory index of webhooks or admission policies by the kinds that they match, updated by a watch. */
-import type { AdmissionRule } from "../../../api/kinds/admissionregistration/admission-rule.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../../api/resource.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import { type StoreKey, revision as toRevision } from "../../../store/types.ts";
+import type { AdmissionRule } from "#api/kinds/admissionregistration/admission-rule.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { Logger } from "#lib/logger.ts";
+import { type StoreKey, revision as toRevision } from "#store/types.ts";
 import type { ServedKinds } from "../../custom-kinds/served-kinds.ts";
 import { FollowedIndex, type Index } from "../../storage/followed-index.ts";
 import { collectionPrefix } from "../../storage/object-key.ts";

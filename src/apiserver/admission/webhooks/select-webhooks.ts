@@ -1,9 +1,9 @@
 /** Matches a request against the namespace and object selectors of a webhook or a policy. */
-import { ApiError } from "../../../api/api-error.ts";
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import type { LabelSelector } from "../../../api/meta/label-selector.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { type Labels, matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
+import { ApiError } from "#api/api-error.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import type { LabelSelector } from "#api/meta/label-selector.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { type Labels, matchesLabelSelector } from "#api/selectors/label-selector.ts";
 import { objectKey } from "../../storage/object-key.ts";
 import type { ObjectStore } from "../../storage/object-store.ts";
 import { ownNamespaceLabels, type ReviewedRequest } from "./reviewed-request.ts";

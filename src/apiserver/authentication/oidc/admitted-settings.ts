@@ -3,8 +3,8 @@
  * the namespace's ConfigMaps could create this one, and it must not take effect after an upgrade.
  */
 import { createHash } from "node:crypto";
-import type { ReplicatedStore } from "../../../replication/ports.ts";
-import type { Mutation, StoreKey } from "../../../store/types.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
+import type { Mutation, StoreKey } from "#store/types.ts";
 
 /** The store key of the record. It is outside `/registry/`, so no API request can reach it. */
 const key: StoreKey = "/bramble/provider-settings";

@@ -1,6 +1,6 @@
 /** CEL expressions in OIDC settings. This module is loaded only if the settings have any. */
-import { type Cause, invalid } from "../../../api/validation/cause.ts";
-import { celValue, compileCached, expressionFault, type ResultType } from "../../../api-machinery/cel/expression.ts";
+import { type Cause, invalid } from "#api/validation/cause.ts";
+import { celValue, compileCached, expressionFault, type ResultType } from "#api-machinery/cel/expression.ts";
 import type { Provider } from "./provider-schema.ts";
 
 /** The variable that an expression reads: the token's claims, or the user mapped from them. */

@@ -1,5 +1,5 @@
 /** Gets a provider's JSON documents over HTTPS. */
-import { messageOf } from "../../../lib/errors.ts";
+import { messageOf } from "#lib/errors.ts";
 import { ExtensionError } from "../../extensions/extension.ts";
 import type { ExtensionAnswer, Extensions } from "../../extensions/extensions.ts";
 

@@ -1,8 +1,8 @@
 /** Refuses invalid OIDC settings, and authors who may not impersonate every user. */
-import { ApiError } from "../../../api/api-error.ts";
-import { configMapResource } from "../../../api/kinds/config-map.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { qualifiedPlural } from "../../../api/resource.ts";
+import { ApiError } from "#api/api-error.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { qualifiedPlural } from "#api/resource.ts";
 import type { AdmissionContext, AdmissionRequest, SideWrites, ValidatingStep } from "../../admission/admission.ts";
 import type { ResourceAttributes } from "../../authorization/request-attributes.ts";
 import { settingsName, settingsNamespace } from "./settings-place.ts";

@@ -1,7 +1,7 @@
 /** Verifies an OIDC token and maps it to a user. */
 import { errors, type JWTPayload, type JWTVerifyOptions, jwtVerify } from "jose";
-import type { Identity } from "../../../api/exchange.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import type { Identity } from "#api/exchange.ts";
+import { messageOf } from "#lib/errors.ts";
 import { authenticatedGroup } from "../well-known-groups.ts";
 import type { KeyFinder, ProviderKeys } from "./provider-keys.ts";
 import type { Provider } from "./provider-schema.ts";

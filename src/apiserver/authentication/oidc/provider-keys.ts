@@ -1,9 +1,9 @@
 /** Caches the public keys of one OIDC provider: fetches them on first use, and refreshes them while in use. */
 import { createLocalJWKSet, type JSONWebKeySet } from "jose";
 import { z } from "zod";
-import type { Clock } from "../../../lib/clock.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { type Caller, DocumentError, fetchJson } from "./fetch-json.ts";
 import type { Provider } from "./provider-schema.ts";
 import { keySetSchema, type StoredKeys } from "./stored-keys.ts";

@@ -1,12 +1,12 @@
 /** The fleet's OpenID Connect providers: an `AuthenticationConfiguration` of Kubernetes in a ConfigMap. */
 import { X509Certificate } from "node:crypto";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { parseBody } from "../../../api/parse-object.ts";
-import { type Cause, duplicate, forbidden, invalid, required } from "../../../api/validation/cause.ts";
-import { parseYaml } from "../../../api-machinery/yaml/yaml-document.ts";
-import { yamlValue } from "../../../api-machinery/yaml/yaml-value.ts";
-import { UnreadableTextError } from "../../../lib/text-of-bytes.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { parseBody } from "#api/parse-object.ts";
+import { type Cause, duplicate, forbidden, invalid, required } from "#api/validation/cause.ts";
+import { parseYaml } from "#api-machinery/yaml/yaml-document.ts";
+import { yamlValue } from "#api-machinery/yaml/yaml-value.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 import { issuer as fleetIssuer } from "../token-claims.ts";
 import {
   type AuthenticationConfiguration,

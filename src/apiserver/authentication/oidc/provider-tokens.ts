@@ -2,11 +2,11 @@
  * Authenticates users by tokens from the fleet's OpenID Connect providers. The verifying code is loaded only if a
  * provider is configured.
  */
-import type { Identity } from "../../../api/exchange.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import type { SignInReport } from "../../../protocol/operations-exchange.ts";
-import type { ReplicatedStore } from "../../../replication/ports.ts";
+import type { Identity } from "#api/exchange.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { SignInReport } from "#protocol/operations-exchange.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
 import type { Extensions } from "../../extensions/extensions.ts";
 import type { ObjectStore } from "../../storage/object-store.ts";
 import { issuer as fleetIssuer } from "../token-claims.ts";

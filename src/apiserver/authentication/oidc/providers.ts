@@ -1,9 +1,9 @@
 /** The OIDC providers of one version of the settings, with their keys. */
-import { causesText } from "../../../api/validation/cause.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import type { SignInReport } from "../../../protocol/operations-exchange.ts";
-import type { ReplicatedStore } from "../../../replication/ports.ts";
+import { causesText } from "#api/validation/cause.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import type { SignInReport } from "#protocol/operations-exchange.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
 import { areAdmitted } from "./admitted-settings.ts";
 import type { Caller } from "./fetch-json.ts";
 import { type Judgement, verifyProviderToken } from "./judge-token.ts";

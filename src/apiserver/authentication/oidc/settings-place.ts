@@ -1,5 +1,5 @@
 /** The location of the OIDC settings. Their parser is separate, so that only fleets with a provider load it. */
-import { configMapResource } from "../../../api/kinds/config-map.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
 import { objectKey } from "../../storage/object-key.ts";
 
 export const settingsNamespace = "kube-system";

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from "vitest";
-import { TestHttps } from "../../../../test/support/apiserver/test-https.ts";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import { SignInProvider } from "../../../../test/support/sign-in-provider.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { type Logger, silentLogger } from "../../../lib/logger.ts";
-import { HttpsExtensionTransport } from "../../../platform/host/clients/extension-transport.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type Logger, silentLogger } from "#lib/logger.ts";
+import { HttpsExtensionTransport } from "#platform/host/clients/extension-transport.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { SignInProvider } from "#test/support/sign-in-provider.ts";
 import { Extensions } from "../../extensions/extensions.ts";
 import { createObjectStore } from "../../storage/object-store.ts";
 import { ProviderTokens } from "./provider-tokens.ts";

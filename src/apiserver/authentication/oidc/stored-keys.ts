@@ -5,8 +5,8 @@
 import { createHash } from "node:crypto";
 import type { JSONWebKeySet } from "jose";
 import { z } from "zod";
-import type { ReplicatedStore } from "../../../replication/ports.ts";
-import { revision } from "../../../store/types.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
+import { revision } from "#store/types.ts";
 import type { Provider } from "./provider-schema.ts";
 
 /** The store key of the public keys. It is outside `/registry/`, so no API request can reach it. */

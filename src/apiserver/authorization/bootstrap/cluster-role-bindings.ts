@@ -1,6 +1,6 @@
 /** The default ClusterRoleBindings. */
-import type { ClusterRoleBinding } from "../../../api/kinds/rbac/cluster-role-binding.ts";
-import { rbacGroup, type Subject } from "../../../api/kinds/rbac/subject.ts";
+import type { ClusterRoleBinding } from "#api/kinds/rbac/cluster-role-binding.ts";
+import { rbacGroup, type Subject } from "#api/kinds/rbac/subject.ts";
 import {
   authenticatedGroup,
   serviceAccountsGroup,

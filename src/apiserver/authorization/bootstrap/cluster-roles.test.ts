@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { apiPlugins } from "../../../daemon/lists/api-plugins.ts";
-import { builtInKinds } from "../../../daemon/lists/kinds.ts";
+import { apiPlugins } from "#daemon/lists/api-plugins.ts";
+import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { ruleAllows } from "../rbac/rule-allows.ts";
 import { attributesOf } from "../request-attributes.ts";
 import { defaultClusterRoles } from "./cluster-roles.ts";

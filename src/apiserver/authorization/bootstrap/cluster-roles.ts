@@ -1,8 +1,8 @@
 /** The ClusterRoles that every fleet has, with the names and the meaning that they have in Kubernetes. */
 
-import type { ClusterRole } from "../../../api/kinds/rbac/cluster-role.ts";
-import { boardListPath } from "../../../protocol/telemetry/board-list.ts";
-import { overviewPath } from "../../../protocol/telemetry/overview.ts";
+import type { ClusterRole } from "#api/kinds/rbac/cluster-role.ts";
+import { boardListPath } from "#protocol/telemetry/board-list.ts";
+import { overviewPath } from "#protocol/telemetry/overview.ts";
 import { aggregatedRole, clusterRole, pathRule, readVerbs, rule, writeVerbs } from "./rules.ts";
 
 const healthPaths = "/healthz /livez /readyz /version /version/";

@@ -1,12 +1,12 @@
 /** Creates the default roles and bindings of a fleet, and restores them if they were deleted. */
-import { ApiError } from "../../../api/api-error.ts";
-import type { ApiRequest, ApiTransport } from "../../../api/exchange.ts";
-import { type ClusterRole, clusterRoleResource } from "../../../api/kinds/rbac/cluster-role.ts";
-import { clusterRoleBindingResource } from "../../../api/kinds/rbac/cluster-role-binding.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
-import type { Resource } from "../../../api/resource.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiRequest, ApiTransport } from "#api/exchange.ts";
+import { type ClusterRole, clusterRoleResource } from "#api/kinds/rbac/cluster-role.ts";
+import { clusterRoleBindingResource } from "#api/kinds/rbac/cluster-role-binding.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import type { Resource } from "#api/resource.ts";
 import { defaultClusterRoleBindings } from "./cluster-role-bindings.ts";
 import { defaultClusterRoles } from "./cluster-roles.ts";
 import { type DefaultsStep, planDefaultBindings, planDefaultRoles } from "./plan.ts";

@@ -1,9 +1,9 @@
 /** Plans repairs of the default roles and bindings: creates missing ones, and adds missing rules and subjects. */
-import type { ClusterRole } from "../../../api/kinds/rbac/cluster-role.ts";
-import type { ClusterRoleBinding } from "../../../api/kinds/rbac/cluster-role-binding.ts";
-import type { Subject } from "../../../api/kinds/rbac/subject.ts";
-import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import type { ClusterRole } from "#api/kinds/rbac/cluster-role.ts";
+import type { ClusterRoleBinding } from "#api/kinds/rbac/cluster-role-binding.ts";
+import type { Subject } from "#api/kinds/rbac/subject.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { uncoveredRights } from "../rbac/covers.ts";
 import { autoUpdateAnnotation } from "./rules.ts";
 

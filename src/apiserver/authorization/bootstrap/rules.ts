@@ -1,6 +1,6 @@
 /** A short notation for the rules of the default roles. */
-import type { ClusterRole } from "../../../api/kinds/rbac/cluster-role.ts";
-import type { PolicyRule } from "../../../api/kinds/rbac/policy-rule.ts";
+import type { ClusterRole } from "#api/kinds/rbac/cluster-role.ts";
+import type { PolicyRule } from "#api/kinds/rbac/policy-rule.ts";
 
 export const rbacApiVersion = "rbac.authorization.k8s.io/v1";
 /** Lets the fleet restore missing parts of a default object; "false" turns that off. */

@@ -2,10 +2,10 @@
  * Admission of CertificateSigningRequests: the server sets the requesting user, and approval needs the right to the
  * signer.
  */
-import { ApiError } from "../../../api/api-error.ts";
-import { certificateSigningRequestResource } from "../../../api/kinds/certificates/certificate-signing-request.ts";
-import { isSigningRequest } from "../../../api/kinds/kind-guards.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { certificateSigningRequestResource } from "#api/kinds/certificates/certificate-signing-request.ts";
+import { isSigningRequest } from "#api/kinds/kind-guards.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type AdmissionContext, type AdmissionRequest, forKind, type MutatingStep } from "../../admission/admission.ts";
 import type { ResourceAttributes } from "../request-attributes.ts";
 

@@ -1,12 +1,12 @@
 /** The objects that a board may read: its own pods, and the objects that these use, as this voter has them. */
-import { configMapResource } from "../../../api/kinds/config-map.ts";
-import { isPod, isVolume } from "../../../api/kinds/kind-guards.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import type { ApiObject, ObjectMeta } from "../../../api/meta/object-meta.ts";
-import { type ReferencedKind, referencesOf } from "../../../api/pod-references.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { isPod, isVolume } from "#api/kinds/kind-guards.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { ApiObject, ObjectMeta } from "#api/meta/object-meta.ts";
+import { type ReferencedKind, referencesOf } from "#api/pod-references.ts";
 import { objectKey } from "../../storage/object-key.ts";
 import { type ObjectStore, readCollection } from "../../storage/object-store.ts";
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type HttpsReply, TestHttps } from "../../../../test/support/apiserver/test-https.ts";
+import { type HttpsReply, TestHttps } from "#test/support/apiserver/test-https.ts";
 
 const server = await TestHttps.open();
 afterAll(() => server.server.close());

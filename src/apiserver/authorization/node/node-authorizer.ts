@@ -2,7 +2,7 @@
  * The rights of a board's own credentials. Boards use MQTT and need none of these; a stolen board key gives access to
  * that board's pods and to nothing else of the fleet.
  */
-import type { ReferencedKind } from "../../../api/pod-references.ts";
+import type { ReferencedKind } from "#api/pod-references.ts";
 import { nodeOf } from "../../authentication/well-known-groups.ts";
 import type { Authorizer, Decision } from "../authorizer.ts";
 import { nodeRules } from "../bootstrap/cluster-roles.ts";

@@ -3,12 +3,12 @@
  * a board may change neither, apart from the labels that describe it.
  */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { isReportedLabel } from "../../../api/board-labels.ts";
-import { isNode } from "../../../api/kinds/kind-guards.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isReportedLabel } from "#api/board-labels.ts";
+import { isNode } from "#api/kinds/kind-guards.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { AdmissionRequest, Submitted, ValidatingStep } from "../../admission/admission.ts";
 import { nodeOf } from "../../authentication/well-known-groups.ts";
 

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import type { PolicyRule } from "../../../api/kinds/rbac/policy-rule.ts";
+import type { PolicyRule } from "#api/kinds/rbac/policy-rule.ts";
 import type { RequestAttributes } from "../request-attributes.ts";
 import { uncoveredRights } from "./covers.ts";
 import { ruleAllows } from "./rule-allows.ts";

@@ -1,7 +1,7 @@
 /**
  * Checks whether a user's rules cover the rules that he wants to grant: nobody may grant rights that he does not have.
  */
-import type { PolicyRule } from "../../../api/kinds/rbac/policy-rule.ts";
+import type { PolicyRule } from "#api/kinds/rbac/policy-rule.ts";
 import { pathMatches } from "./rule-allows.ts";
 
 /** One verb on one resource or path: the smallest part of a rule. */

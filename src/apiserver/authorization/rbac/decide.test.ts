@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import type { ClusterRole } from "../../../api/kinds/rbac/cluster-role.ts";
-import type { ClusterRoleBinding } from "../../../api/kinds/rbac/cluster-role-binding.ts";
-import type { PolicyRule } from "../../../api/kinds/rbac/policy-rule.ts";
-import type { Role } from "../../../api/kinds/rbac/role.ts";
-import type { RoleBinding } from "../../../api/kinds/rbac/role-binding.ts";
-import type { Subject } from "../../../api/kinds/rbac/subject.ts";
+import type { ClusterRole } from "#api/kinds/rbac/cluster-role.ts";
+import type { ClusterRoleBinding } from "#api/kinds/rbac/cluster-role-binding.ts";
+import type { PolicyRule } from "#api/kinds/rbac/policy-rule.ts";
+import type { Role } from "#api/kinds/rbac/role.ts";
+import type { RoleBinding } from "#api/kinds/rbac/role-binding.ts";
+import type { Subject } from "#api/kinds/rbac/subject.ts";
 import { attributesOf } from "../request-attributes.ts";
 import { formatRights, uncoveredRights } from "./covers.ts";
 import type { Policy } from "./policy.ts";

@@ -2,15 +2,15 @@
  * The fleet's roles and bindings in memory, kept current by a watch of this voter's store. It needs no leader; a
  * revoked right ends as soon as this voter has applied the change.
  */
-import { isClusterRole, isClusterRoleBinding, isRole, isRoleBinding } from "../../../api/kinds/kind-guards.ts";
-import type { ClusterRole } from "../../../api/kinds/rbac/cluster-role.ts";
-import type { ClusterRoleBinding } from "../../../api/kinds/rbac/cluster-role-binding.ts";
-import type { Role } from "../../../api/kinds/rbac/role.ts";
-import type { RoleBinding } from "../../../api/kinds/rbac/role-binding.ts";
-import { rbacGroup } from "../../../api/kinds/rbac/subject.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import { type StoreKey, revision as toRevision } from "../../../store/types.ts";
+import { isClusterRole, isClusterRoleBinding, isRole, isRoleBinding } from "#api/kinds/kind-guards.ts";
+import type { ClusterRole } from "#api/kinds/rbac/cluster-role.ts";
+import type { ClusterRoleBinding } from "#api/kinds/rbac/cluster-role-binding.ts";
+import type { Role } from "#api/kinds/rbac/role.ts";
+import type { RoleBinding } from "#api/kinds/rbac/role-binding.ts";
+import { rbacGroup } from "#api/kinds/rbac/subject.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Logger } from "#lib/logger.ts";
+import { type StoreKey, revision as toRevision } from "#store/types.ts";
 import { FollowedIndex, type Index } from "../../storage/followed-index.ts";
 import type { ObjectStore } from "../../storage/object-store.ts";
 import type { Policy } from "./policy.ts";

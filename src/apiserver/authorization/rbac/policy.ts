@@ -1,11 +1,11 @@
 /** The roles and bindings of the fleet, and those of them that apply to a user in a namespace. */
-import type { Identity } from "../../../api/exchange.ts";
-import type { ClusterRole } from "../../../api/kinds/rbac/cluster-role.ts";
-import type { ClusterRoleBinding } from "../../../api/kinds/rbac/cluster-role-binding.ts";
-import type { PolicyRule } from "../../../api/kinds/rbac/policy-rule.ts";
-import type { Role } from "../../../api/kinds/rbac/role.ts";
-import type { RoleBinding } from "../../../api/kinds/rbac/role-binding.ts";
-import type { RoleRef, Subject } from "../../../api/kinds/rbac/subject.ts";
+import type { Identity } from "#api/exchange.ts";
+import type { ClusterRole } from "#api/kinds/rbac/cluster-role.ts";
+import type { ClusterRoleBinding } from "#api/kinds/rbac/cluster-role-binding.ts";
+import type { PolicyRule } from "#api/kinds/rbac/policy-rule.ts";
+import type { Role } from "#api/kinds/rbac/role.ts";
+import type { RoleBinding } from "#api/kinds/rbac/role-binding.ts";
+import type { RoleRef, Subject } from "#api/kinds/rbac/subject.ts";
 import { serviceAccountUser } from "../../authentication/well-known-groups.ts";
 
 export interface Policy {

@@ -2,12 +2,12 @@
  * Refuses roles and bindings that would grant rights which their author does not have, unless a rule lets him
  * `escalate` or `bind`.
  */
-import { ApiError } from "../../../api/api-error.ts";
-import { isClusterRole, isClusterRoleBinding, isRole, isRoleBinding } from "../../../api/kinds/kind-guards.ts";
-import type { PolicyRule } from "../../../api/kinds/rbac/policy-rule.ts";
-import { rbacGroup } from "../../../api/kinds/rbac/subject.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isClusterRole, isClusterRoleBinding, isRole, isRoleBinding } from "#api/kinds/kind-guards.ts";
+import type { PolicyRule } from "#api/kinds/rbac/policy-rule.ts";
+import { rbacGroup } from "#api/kinds/rbac/subject.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { AdmissionContext, AdmissionRequest, ValidatingStep } from "../../admission/admission.ts";
 import type { ResourceAttributes } from "../request-attributes.ts";
 import { formatRights, uncoveredRights } from "./covers.ts";

@@ -1,5 +1,5 @@
 /** Role-based access control: a request is allowed if a rule granted to its user allows it. */
-import type { Identity } from "../../../api/exchange.ts";
+import type { Identity } from "#api/exchange.ts";
 import type { Authorizer, Decision } from "../authorizer.ts";
 import type { RequestAttributes } from "../request-attributes.ts";
 import { grantsOf, type Policy } from "./policy.ts";

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { administrator } from "../../../../test/support/apiserver/test-api.ts";
-import { type HttpsReply, TestHttps } from "../../../../test/support/apiserver/test-https.ts";
-import { apiPlugins } from "../../../daemon/lists/api-plugins.ts";
+import { apiPlugins } from "#daemon/lists/api-plugins.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { type HttpsReply, TestHttps } from "#test/support/apiserver/test-https.ts";
 import { ensureBootstrapObjects } from "../../bootstrap-objects.ts";
 
 const server = await TestHttps.open();

@@ -1,5 +1,5 @@
 /** Matches one rule of a role against one request. Pure; follows Kubernetes. */
-import type { PolicyRule } from "../../../api/kinds/rbac/policy-rule.ts";
+import type { PolicyRule } from "#api/kinds/rbac/policy-rule.ts";
 import type { PathAttributes, RequestAttributes, ResourceAttributes } from "../request-attributes.ts";
 
 const everything = "*";

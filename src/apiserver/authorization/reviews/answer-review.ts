@@ -1,26 +1,26 @@
 /** Answers token and access reviews, which report a user's identity and rights and are never stored. */
-import { ApiError } from "../../../api/api-error.ts";
-import type { Identity } from "../../../api/exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Identity } from "#api/exchange.ts";
 import {
   selfSubjectReviewForVersion,
   selfSubjectReviewResource,
-} from "../../../api/kinds/authentication/self-subject-review.ts";
-import { type TokenReview, tokenReviewResource } from "../../../api/kinds/authentication/token-review.ts";
-import type { UserInfo } from "../../../api/kinds/authentication/user-info.ts";
-import { selfSubjectAccessReviewResource } from "../../../api/kinds/authorization/self-subject-access-review.ts";
+} from "#api/kinds/authentication/self-subject-review.ts";
+import { type TokenReview, tokenReviewResource } from "#api/kinds/authentication/token-review.ts";
+import type { UserInfo } from "#api/kinds/authentication/user-info.ts";
+import { selfSubjectAccessReviewResource } from "#api/kinds/authorization/self-subject-access-review.ts";
 import {
   type SelfSubjectRulesReview,
   selfSubjectRulesReviewResource,
-} from "../../../api/kinds/authorization/self-subject-rules-review.ts";
+} from "#api/kinds/authorization/self-subject-rules-review.ts";
 import {
   localSubjectAccessReviewResource,
   subjectAccessReviewResource,
-} from "../../../api/kinds/authorization/subject-access-review.ts";
-import type { PolicyRule } from "../../../api/kinds/rbac/policy-rule.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
-import { qualifiedPlural, type Resource } from "../../../api/resource.ts";
-import { ownNamespacesAnnotation } from "../../../protocol/access/own-namespaces.ts";
+} from "#api/kinds/authorization/subject-access-review.ts";
+import type { PolicyRule } from "#api/kinds/rbac/policy-rule.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { qualifiedPlural, type Resource } from "#api/resource.ts";
+import { ownNamespacesAnnotation } from "#protocol/access/own-namespaces.ts";
 import { issuer } from "../../authentication/token-claims.ts";
 import { nodeOf } from "../../authentication/well-known-groups.ts";
 import type { VerbRequest } from "../../verbs/verb-context.ts";

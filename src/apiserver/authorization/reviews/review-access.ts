@@ -1,10 +1,10 @@
 /** Answers SubjectAccessReviews and the like: whether a user may do something (`kubectl auth can-i`). */
-import type { Identity } from "../../../api/exchange.ts";
+import type { Identity } from "#api/exchange.ts";
 import type {
   AccessReviewStatus,
   NonResourceAttributes as PathQuestion,
   ResourceAttributes as ResourceQuestion,
-} from "../../../api/kinds/authorization/access-attributes.ts";
+} from "#api/kinds/authorization/access-attributes.ts";
 import type { Authorizer } from "../authorizer.ts";
 import type { RequestAttributes } from "../request-attributes.ts";
 

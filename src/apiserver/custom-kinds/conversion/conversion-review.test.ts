@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import { parseConversionResponse } from "./conversion-review.ts";
 
 const before = {

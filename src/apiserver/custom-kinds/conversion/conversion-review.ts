@@ -1,8 +1,8 @@
 /** Builds ConversionReview requests for conversion webhooks, and parses their responses. Pure. */
 import { z } from "zod";
-import { chooseReviewVersion } from "../../../api/kinds/admissionregistration/review-versions.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../../api/meta/schema.ts";
+import { chooseReviewVersion } from "#api/kinds/admissionregistration/review-versions.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
 import { parseAnswer } from "../../extensions/parse-answer.ts";
 
 const group = "apiextensions.k8s.io";

@@ -1,7 +1,7 @@
 /** Custom kinds whose versions a webhook converts: a real HTTPS server of the test's own. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { TestExtension } from "../../../../test/support/apiserver/extensions/test-extension.ts";
-import { type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
+import { TestExtension } from "#test/support/apiserver/extensions/test-extension.ts";
+import { type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
 
 const group = "example.com";
 const at = (version: string) => `/apis/${group}/${version}/namespaces/default/sites`;

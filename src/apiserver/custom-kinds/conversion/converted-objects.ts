@@ -2,8 +2,8 @@
  * The store as one version of a custom kind sees it: objects of other versions are converted when they are read, and new
  * ones to the stored version when they are written.
  */
-import type { AnyResource } from "../../../api/resource.ts";
-import type { Mutation, StoreEvent, StoreReader, WatchBatch } from "../../../store/types.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { Mutation, StoreEvent, StoreReader, WatchBatch } from "#store/types.ts";
 import { objectText } from "../../storage/object-codec.ts";
 import { collectionPrefix } from "../../storage/object-key.ts";
 import type { ObjectStore } from "../../storage/object-store.ts";

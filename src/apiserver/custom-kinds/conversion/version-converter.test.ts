@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { expect, it } from "vitest";
-import { servedResources } from "../../../api/custom/custom-resources.ts";
-import { customResourceDefinitionResource } from "../../../api/kinds/apiextensions/custom-resource-definition.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
+import { servedResources } from "#api/custom/custom-resources.ts";
+import { customResourceDefinitionResource } from "#api/kinds/apiextensions/custom-resource-definition.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
 import { Extensions } from "../../extensions/extensions.ts";
 import { VersionConverter } from "./version-converter.ts";
 

@@ -2,13 +2,13 @@
  * Brings stored objects of custom kinds to another version, by the webhook that their definition names. Each object is
  * converted once for all readers, and again when it or the definition has changed.
  */
-import { ApiError } from "../../../api/api-error.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { parseObject } from "../../../api/parse-object.ts";
-import { type AnyResource, apiVersionOfResource } from "../../../api/resource.ts";
-import { causesText } from "../../../api/validation/cause.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { type Revision, revision } from "../../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { parseObject } from "#api/parse-object.ts";
+import { type AnyResource, apiVersionOfResource } from "#api/resource.ts";
+import { causesText } from "#api/validation/cause.ts";
+import { messageOf } from "#lib/errors.ts";
+import { type Revision, revision } from "#store/types.ts";
 import type { Extensions } from "../../extensions/extensions.ts";
 import { callWebhook } from "../../extensions/webhook-call.ts";
 import { decodeObject, encodeObject } from "../../storage/object-codec.ts";

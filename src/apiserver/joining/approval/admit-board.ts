@@ -1,15 +1,15 @@
 /** Gives an approved board its place, at the moment when it asks. Until then a board that it replaces stays as it is. */
-import { isPod } from "../../../api/kinds/kind-guards.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { objectPath } from "../../../api/resource-path.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { toBoardId } from "../../../protocol/join-exchange.ts";
-import type { Approval } from "../../../protocol/waiting-boards.ts";
-import type { Mutation, Txn } from "../../../store/types.ts";
+import { isPod } from "#api/kinds/kind-guards.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { objectPath } from "#api/resource-path.ts";
+import { epochMs } from "#lib/dates.ts";
+import { toBoardId } from "#protocol/join-exchange.ts";
+import type { Approval } from "#protocol/waiting-boards.ts";
+import type { Mutation, Txn } from "#store/types.ts";
 import { encodeObject } from "../../storage/object-codec.ts";
 import { objectKey } from "../../storage/object-key.ts";
 import { createObjectStore, readCollection } from "../../storage/object-store.ts";

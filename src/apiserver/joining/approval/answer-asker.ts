@@ -1,10 +1,10 @@
 /** Answers a board that asks with a token for approval. A board that only goes on waiting causes no write. */
-import { epochMs } from "../../../lib/dates.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { isListFull } from "../../../protocol/board-requests.ts";
-import { type PendingAnswer, toBoardId } from "../../../protocol/join-exchange.ts";
-import type { BoardRequest } from "../../../protocol/waiting-boards.ts";
+import { epochMs } from "#lib/dates.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { isListFull } from "#protocol/board-requests.ts";
+import { type PendingAnswer, toBoardId } from "#protocol/join-exchange.ts";
+import type { BoardRequest } from "#protocol/waiting-boards.ts";
 import { signOrRefuse } from "../certificate-authority.ts";
 import type { AdmittedBoard, Asker } from "../join-service.ts";
 import { invitationKey } from "../voter-invitation.ts";

@@ -1,8 +1,8 @@
-import type { ApiTransport } from "../../../api/exchange.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import type { SharedBroker } from "../../../protocol/join-exchange.ts";
-import type { ReplicatedStore } from "../../../replication/ports.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { SharedBroker } from "#protocol/join-exchange.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
 
 export interface ApprovalOptions {
   /** The store that decrypts Secrets. */

@@ -1,5 +1,5 @@
 /** Connects the waiting list to a voter's API. Its code is loaded when a board or an administrator first asks. */
-import { approvePath, denyPath, waitingListPath } from "../../../protocol/waiting-boards.ts";
+import { approvePath, denyPath, waitingListPath } from "#protocol/waiting-boards.ts";
 import type { ApiPlugin } from "../../api-plugin.ts";
 import type { AnswerAsker } from "../join-service.ts";
 import type { ApprovalOptions } from "./approval-options.ts";

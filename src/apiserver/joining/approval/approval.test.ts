@@ -1,13 +1,13 @@
 /** The waiting list on a real store and API server. `daemon/approval.broker.test.ts` has the board and the commands. */
 import { randomUUID } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
-import { FleetWithApproval } from "../../../../test/support/apiserver/fleet-with-approval.ts";
-import { tokenSecret } from "../../../api/board-token.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { formatTokenCredential } from "../../../lib/join-token.ts";
-import { createKeyAndCsr } from "../../../platform/pki/board-key.ts";
-import { hashCsrKey } from "../../../platform/pki/fleet-authority.ts";
+import { tokenSecret } from "#api/board-token.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { epochMs } from "#lib/dates.ts";
+import { formatTokenCredential } from "#lib/join-token.ts";
+import { createKeyAndCsr } from "#platform/pki/board-key.ts";
+import { hashCsrKey } from "#platform/pki/fleet-authority.ts";
+import { FleetWithApproval } from "#test/support/apiserver/fleet-with-approval.ts";
 import { boardRecordKey } from "../board-record.ts";
 import { removedBoardKey } from "../removed-boards.ts";
 import { invitationKey } from "../voter-invitation.ts";

@@ -1,8 +1,8 @@
 /** Builds the Node with which an approved board begins. The board reports the rest. Pure. */
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { boardReplaced, unreachableTaint } from "../../../api/rules/scheduling/board-taints.ts";
-import type { Approval } from "../../../protocol/waiting-boards.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { boardReplaced, unreachableTaint } from "#api/rules/scheduling/board-taints.ts";
+import type { Approval } from "#protocol/waiting-boards.ts";
 
 export function buildNewNode({ node, labels }: Approval, uid: string, creationTimestamp: string): Node {
   const metadata = { name: node, uid, creationTimestamp, labels: { ...labels, "kubernetes.io/hostname": node } };

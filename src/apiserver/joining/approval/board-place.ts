@@ -1,10 +1,10 @@
 /** The place in the fleet that an approval names: who has it now, and whether the new board may take it. */
-import { isNode } from "../../../api/kinds/kind-guards.ts";
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { hasLapsed, readOfflineSince } from "../../../protocol/board-requests.ts";
-import type { Approval } from "../../../protocol/waiting-boards.ts";
-import type { ReplicatedStore } from "../../../replication/ports.ts";
-import type { Compare, StoreKey } from "../../../store/types.ts";
+import { isNode } from "#api/kinds/kind-guards.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { hasLapsed, readOfflineSince } from "#protocol/board-requests.ts";
+import type { Approval } from "#protocol/waiting-boards.ts";
+import type { ReplicatedStore } from "#replication/ports.ts";
+import type { Compare, StoreKey } from "#store/types.ts";
 import { decodeObject } from "../../storage/object-codec.ts";
 import { objectKey } from "../../storage/object-key.ts";
 import { whileUnchanged } from "../../storage/plugin-store.ts";

@@ -1,17 +1,17 @@
 /** An administrator's requests about the waiting list: show it, approve a board, deny boards. Each throws `ApiError`. */
 import type { z } from "zod";
-import { ApiError } from "../../../api/api-error.ts";
-import { isNode } from "../../../api/kinds/kind-guards.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { parseBody } from "../../../api/parse-object.ts";
-import { causesText } from "../../../api/validation/cause.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { denyRequests, isListFull, readOfflineSince } from "../../../protocol/board-requests.ts";
-import { toBoardId } from "../../../protocol/join-exchange.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isNode } from "#api/kinds/kind-guards.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { parseBody } from "#api/parse-object.ts";
+import { causesText } from "#api/validation/cause.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { denyRequests, isListFull, readOfflineSince } from "#protocol/board-requests.ts";
+import { toBoardId } from "#protocol/join-exchange.ts";
 import {
   type Approval,
   type ApproveAnswer,
@@ -21,7 +21,7 @@ import {
   findApprovedLabelProblem,
   type WaitingBoard,
   type WaitingList,
-} from "../../../protocol/waiting-boards.ts";
+} from "#protocol/waiting-boards.ts";
 import { createObjectStore, readCollection } from "../../storage/object-store.ts";
 import type { ApprovalOptions } from "./approval-options.ts";
 import { findAdmitted, findObstacle, readBoardPlace } from "./board-place.ts";

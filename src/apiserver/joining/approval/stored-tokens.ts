@@ -1,13 +1,13 @@
 /** Reads the tokens for approval from the store, and changes their requests. */
-import { ApiError } from "../../../api/api-error.ts";
-import { tokenNamespace, tokenSecretName } from "../../../api/board-token.ts";
-import { isSecret } from "../../../api/kinds/kind-guards.ts";
-import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
-import { type ApprovalToken, readApprovalToken, withRequests } from "../../../protocol/board-requests.ts";
-import type { BoardRequest } from "../../../protocol/waiting-boards.ts";
-import type { KeyValue, Txn } from "../../../store/types.ts";
+import { ApiError } from "#api/api-error.ts";
+import { tokenNamespace, tokenSecretName } from "#api/board-token.ts";
+import { isSecret } from "#api/kinds/kind-guards.ts";
+import { type Secret, secretResource } from "#api/kinds/secret.ts";
+import { epochMs } from "#lib/dates.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
+import { type ApprovalToken, readApprovalToken, withRequests } from "#protocol/board-requests.ts";
+import type { BoardRequest } from "#protocol/waiting-boards.ts";
+import type { KeyValue, Txn } from "#store/types.ts";
 import { decodeObject, encodeObject } from "../../storage/object-codec.ts";
 import { objectKey } from "../../storage/object-key.ts";
 import { createObjectStore } from "../../storage/object-store.ts";

@@ -2,7 +2,7 @@
 
 import type { ServerResponse } from "node:http";
 import type { WebSocket } from "ws";
-import { ApiError } from "../../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import { waitUntilDrained } from "../byte-link.ts";
 import type { Upgrade } from "../upgrade.ts";
 import { acceptWebSocket, negotiateWebSocket } from "../websocket/accept-websocket.ts";

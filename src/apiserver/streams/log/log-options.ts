@@ -1,6 +1,6 @@
 /** Parses the query of a log request. The messages are Kubernetes' own. */
-import { ApiError } from "../../../api/api-error.ts";
-import { type Cause, forbidden, invalid } from "../../../api/validation/cause.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type Cause, forbidden, invalid } from "#api/validation/cause.ts";
 import { parseGoBoolean } from "../../routing/query-options.ts";
 
 export interface LogOptions {

@@ -1,7 +1,7 @@
 /** Reads the last lines of a container's log from its board, for the leader's own reports. */
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import type { BoardStreams } from "../../../protocol/board-stream.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import { parseLogOptions } from "./log-options.ts";
 import { openBoardLog } from "./serve-log.ts";
 

@@ -1,8 +1,8 @@
 import { expect, it, vi } from "vitest";
-import { KioskFleet } from "../../../../test/support/cli/kiosk-fleet.ts";
-import { untilAborted } from "../../../lib/until-aborted.ts";
-import { BoardStreamError, type BoardStreams } from "../../../protocol/board-stream.ts";
-import { logRunsPath } from "../../../protocol/log-runs.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
+import { BoardStreamError, type BoardStreams } from "#protocol/board-stream.ts";
+import { logRunsPath } from "#protocol/log-runs.ts";
+import { KioskFleet } from "#test/support/cli/kiosk-fleet.ts";
 
 it("gives boards only the time that is asked for, and tells the silent ones from those that refuse", async () => {
   await using fleet = await KioskFleet.open(2);

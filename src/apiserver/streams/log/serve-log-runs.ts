@@ -2,11 +2,11 @@
 
 import type { ServerResponse } from "node:http";
 import { z } from "zod";
-import { ApiError } from "../../../api/api-error.ts";
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { parseTime } from "../../../api/meta/time.ts";
-import { inParallel } from "../../../lib/in-parallel.ts";
+import { ApiError } from "#api/api-error.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import {
   boardRunsSchema,
   isRunOfNamespace,
@@ -14,8 +14,8 @@ import {
   type LogRuns,
   runQuerySchema,
   runsMax,
-} from "../../../protocol/log-runs.ts";
-import { mergedLogQuerySchema } from "../../../protocol/merged-logs/merged-log-messages.ts";
+} from "#protocol/log-runs.ts";
+import { mergedLogQuerySchema } from "#protocol/merged-logs/merged-log-messages.ts";
 import { apiReply, type HttpReply } from "../../http/send-reply.ts";
 import { queryBoard } from "../read-answer.ts";
 import { httpLogClient } from "./log-clients.ts";

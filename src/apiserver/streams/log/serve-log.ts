@@ -1,9 +1,9 @@
 /** Serves `…/pods/<pod>/log`: a container's output as text, optionally followed live. */
-import { ApiError } from "../../../api/api-error.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import type { BoardStream, BoardStreams, StreamRequest } from "../../../protocol/board-stream.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import type { BoardStream, BoardStreams, StreamRequest } from "#protocol/board-stream.ts";
 import { boardErrorToApi, toApiError } from "../board-refusal.ts";
 import { containerStatus, findContainer, requirePodBoard } from "../find-container.ts";
 import type { FleetObjects } from "../fleet-objects.ts";

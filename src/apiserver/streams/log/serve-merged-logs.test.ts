@@ -1,10 +1,10 @@
 /** The merged logs that a voter sends to a page. */
 import { expect, it } from "vitest";
-import { KioskFleet } from "../../../../test/support/cli/kiosk-fleet.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { splitLines } from "../../../lib/line-splitter.ts";
-import { logRunsPath } from "../../../protocol/log-runs.ts";
-import { mergedLogMessageSchema } from "../../../protocol/merged-logs/merged-log-messages.ts";
+import { splitLines } from "#lib/line-splitter.ts";
+import { logRunsPath } from "#protocol/log-runs.ts";
+import { mergedLogMessageSchema } from "#protocol/merged-logs/merged-log-messages.ts";
+import { KioskFleet } from "#test/support/cli/kiosk-fleet.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 
 const path = logRunsPath("default");
 

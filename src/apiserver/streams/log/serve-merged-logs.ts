@@ -1,24 +1,19 @@
 /** Merges the logs of workloads for a page, because a browser opens only six connections to a voter. */
 
 import { z } from "zod";
-import { ApiError } from "../../../api/api-error.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { podOwner } from "../../../api/rules/pod-owner.ts";
-import { fieldEquals } from "../../../api/selectors/field-selector.ts";
-import { delay } from "../../../lib/clock.ts";
-import { onAbort } from "../../../lib/on-abort.ts";
-import { Semaphore } from "../../../lib/semaphore.ts";
-import type { BoardStreams } from "../../../protocol/board-stream.ts";
-import { isOfWorkload } from "../../../protocol/log-runs.ts";
-import {
-  type LogPort,
-  type LogRead,
-  type LogSource,
-  listLogSources,
-} from "../../../protocol/merged-logs/log-source.ts";
-import { type MergeOutput, mergeLogs } from "../../../protocol/merged-logs/merge-logs.ts";
-import type { MergedLogMessage, MergedLogQuery } from "../../../protocol/merged-logs/merged-log-messages.ts";
+import { ApiError } from "#api/api-error.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { fieldEquals } from "#api/selectors/field-selector.ts";
+import { delay } from "#lib/clock.ts";
+import { onAbort } from "#lib/on-abort.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import { isOfWorkload } from "#protocol/log-runs.ts";
+import { type LogPort, type LogRead, type LogSource, listLogSources } from "#protocol/merged-logs/log-source.ts";
+import { type MergeOutput, mergeLogs } from "#protocol/merged-logs/merge-logs.ts";
+import type { MergedLogMessage, MergedLogQuery } from "#protocol/merged-logs/merged-log-messages.ts";
 import { boardErrorToApi, toApiError } from "../board-refusal.ts";
 import type { LogClient, LogSources } from "./serve-log.ts";
 

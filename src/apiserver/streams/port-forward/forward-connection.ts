@@ -2,8 +2,8 @@
  * One forwarded connection: bytes both ways between a client's channel and a port of a pod, and an error message if it
  * fails.
  */
-import { messageOf } from "../../../lib/errors.ts";
-import type { BoardStream, StreamRequest } from "../../../protocol/board-stream.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { BoardStream, StreamRequest } from "#protocol/board-stream.ts";
 import { findStreamFailure } from "../board-refusal.ts";
 import { LinkClosedError } from "../byte-link.ts";
 import { type Channel, forwardToBoard } from "../channel.ts";

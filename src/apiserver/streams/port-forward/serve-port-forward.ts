@@ -1,6 +1,6 @@
 /** `portforward` over SPDY, over SPDY in a WebSocket, and over a WebSocket's own channels. */
-import type { Clock } from "../../../lib/clock.ts";
-import { halfCloseProtocol } from "../../../protocol/port-forward.ts";
+import type { Clock } from "#lib/clock.ts";
+import { halfCloseProtocol } from "#protocol/port-forward.ts";
 import { type ByteLink, socketLink } from "../byte-link.ts";
 import { requirePodBoard } from "../find-container.ts";
 import { acceptSpdy, negotiateSpdy } from "../spdy/negotiate-spdy.ts";

@@ -1,5 +1,5 @@
 /** Port forwarding over SPDY: each connection is a pair of streams, one for data and one for errors. */
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { resetStatus } from "../spdy/spdy-frame.ts";
 import type { SpdyStream } from "../spdy/spdy-stream.ts";
 import { type ForwardedPod, forwardConnection } from "./forward-connection.ts";

@@ -1,5 +1,5 @@
 /** Port forwarding over a WebSocket: one connection for each port in the query, for the life of the socket. */
-import { ApiError } from "../../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import type { WebSocketChannels } from "../websocket/websocket-channels.ts";
 import { type ForwardedPod, forwardConnection } from "./forward-connection.ts";
 import { parsePort } from "./parse-port.ts";

@@ -1,6 +1,6 @@
 /** The backend of a proxy path: a port of a pod, which only the pod's own board can reach. */
-import { ApiError } from "../../../api/api-error.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import { requirePodBoard } from "../find-container.ts";
 import { parsePort } from "../port-forward/parse-port.ts";
 import { requireProxyable } from "./proxyable-address.ts";

@@ -1,6 +1,6 @@
 /** A stream's channel 0, such as a connection to a pod's port, as a Node.js socket, for HTTP. */
 import { Duplex } from "node:stream";
-import type { BoardStream } from "../../../protocol/board-stream.ts";
+import type { BoardStream } from "#protocol/board-stream.ts";
 import { findStreamFailure } from "../board-refusal.ts";
 
 export function boardSocket(stream: BoardStream): Duplex {

@@ -1,6 +1,6 @@
 /** Serves the `proxy` subresource of pods, Services and nodes. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { BoardStreams } from "../../../protocol/board-stream.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import { sendReply } from "../../http/send-reply.ts";
 import { statusError } from "../board-refusal.ts";
 import type { FleetObjects } from "../fleet-objects.ts";

@@ -4,14 +4,14 @@
  */
 
 import type { z } from "zod";
-import { ApiError } from "../../../api/api-error.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
-import { metricsContentType } from "../../../lib/render-metrics.ts";
-import { boardHardwareSchema } from "../../../protocol/board-hardware.ts";
-import type { BoardStreams, StreamRequest } from "../../../protocol/board-stream.ts";
-import { uplinkUseSchema } from "../../../protocol/telemetry/node-telemetry.ts";
+import { ApiError } from "#api/api-error.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { metricsContentType } from "#lib/render-metrics.ts";
+import { boardHardwareSchema } from "#protocol/board-hardware.ts";
+import type { BoardStreams, StreamRequest } from "#protocol/board-stream.ts";
+import { uplinkUseSchema } from "#protocol/telemetry/node-telemetry.ts";
 import { apiReply, type HttpReply, textReply } from "../../http/send-reply.ts";
 import { statusError } from "../board-refusal.ts";
 import type { FleetObjects } from "../fleet-objects.ts";

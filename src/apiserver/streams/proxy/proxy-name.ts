@@ -1,5 +1,5 @@
 /** Parses a proxy target of the form `[scheme:]name[:port]`, such as `web:8080` or `https:web:admin`. */
-import { ApiError } from "../../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 
 export interface ProxyName {
   readonly scheme: "http" | "https";

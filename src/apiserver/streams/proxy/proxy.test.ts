@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { connect as tlsConnect } from "node:tls";
 import { afterAll, describe, expect, it } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
-import { StreamFleet } from "../../../../test/support/apiserver/streams/stream-fleet.ts";
+import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
 import { isProxyable } from "./proxyable-address.ts";
 
 const fleet = await StreamFleet.open();

@@ -1,6 +1,6 @@
 /** The addresses that the API server never connects to for any user: they reach a board's own programs or secrets. */
 import { BlockList, isIP } from "node:net";
-import { ApiError } from "../../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 
 /** Throws `ApiError` (400) for an address that must not be proxied to, such as loopback or link-local. */
 export function requireProxyable(address: string): void {

@@ -2,9 +2,9 @@
 import { type ClientRequest, request as httpRequest, type IncomingMessage, type ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
 import { connect as tlsConnect } from "node:tls";
-import { ApiError } from "../../../api/api-error.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { BoardStreamError, type BoardStreams } from "../../../protocol/board-stream.ts";
+import { ApiError } from "#api/api-error.ts";
+import { messageOf } from "#lib/errors.ts";
+import { BoardStreamError, type BoardStreams } from "#protocol/board-stream.ts";
 import type { Backend } from "./backend.ts";
 import { boardSocket } from "./board-socket.ts";
 import { createLinkRewriters } from "./page-links.ts";

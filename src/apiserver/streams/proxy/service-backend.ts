@@ -1,10 +1,10 @@
 /** Chooses the pod for a proxied request to a Service, round-robin among the ready ones. */
 import { z } from "zod";
-import { ApiError } from "../../../api/api-error.ts";
-import { type EndpointSubset, type Endpoints, endpointsResource } from "../../../api/kinds/endpoints.ts";
-import { type Pod, podResource, podSchema } from "../../../api/kinds/pod.ts";
-import { isPodReady } from "../../../api/kinds/pod-state.ts";
-import { type Service, serviceResource } from "../../../api/kinds/service.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type EndpointSubset, type Endpoints, endpointsResource } from "#api/kinds/endpoints.ts";
+import { type Pod, podResource, podSchema } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
 import type { FleetObjects, ObjectName } from "../fleet-objects.ts";
 import { type Backend, podBackend, portOfPod } from "./backend.ts";
 import type { ProxyName } from "./proxy-name.ts";

@@ -1,5 +1,5 @@
 /** The exit status of a command, in each version of Kubernetes' remote command protocol. */
-import type { StreamEnd } from "../../../protocol/board-stream.ts";
+import type { StreamEnd } from "#protocol/board-stream.ts";
 import { boardErrorToApi } from "../board-refusal.ts";
 
 /** Versions 1 to 3 send a message for a failure and nothing for success. Version 4 and later send a `Status`. */

@@ -1,5 +1,5 @@
 /** Parses the query of `exec` and `attach`. */
-import { ApiError } from "../../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 import { parseGoBoolean } from "../../routing/query-options.ts";
 
 export interface CommandOptions {

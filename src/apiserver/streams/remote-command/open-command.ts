@@ -1,5 +1,5 @@
 /** Starts `exec` or `attach` on the pod's board, before the client's connection is upgraded. */
-import type { BoardStream, BoardStreams } from "../../../protocol/board-stream.ts";
+import type { BoardStream, BoardStreams } from "#protocol/board-stream.ts";
 import { toApiError } from "../board-refusal.ts";
 import { findContainer, requirePodBoard } from "../find-container.ts";
 import type { FleetObjects } from "../fleet-objects.ts";

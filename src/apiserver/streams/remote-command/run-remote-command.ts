@@ -1,7 +1,7 @@
 /**
  * Connects a client's channels with a process on a board, until the process has ended and all of its output is sent.
  */
-import type { BoardStream, StreamChannel } from "../../../protocol/board-stream.ts";
+import type { BoardStream, StreamChannel } from "#protocol/board-stream.ts";
 import { LinkClosedError } from "../byte-link.ts";
 import { type Channel, forwardToBoard } from "../channel.ts";
 import { type EndForm, encodeExitStatus } from "./command-end.ts";

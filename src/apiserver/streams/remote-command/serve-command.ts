@@ -1,5 +1,5 @@
 /** `exec` and `attach` over SPDY and WebSocket. */
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { socketLink } from "../byte-link.ts";
 import { acceptSpdy, negotiateSpdy } from "../spdy/negotiate-spdy.ts";
 import { SpdySession } from "../spdy/spdy-session.ts";

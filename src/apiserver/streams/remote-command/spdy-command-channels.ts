@@ -1,5 +1,5 @@
 /** The SPDY streams of a remote command. Each names its purpose in its headers. */
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { SpdySession } from "../spdy/spdy-session.ts";
 import type { SpdyStream } from "../spdy/spdy-stream.ts";
 import type { CommandOptions } from "./command-options.ts";

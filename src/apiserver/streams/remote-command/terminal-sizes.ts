@@ -1,6 +1,6 @@
 /** Parses terminal resize messages: consecutive JSON objects, which chunks may split anywhere. */
 import { z } from "zod";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 const sizeSchema = z.object({ Width: z.int().min(0).max(65_535), Height: z.int().min(0).max(65_535) });
 /** The most text to buffer; a size message has only two short numbers. */

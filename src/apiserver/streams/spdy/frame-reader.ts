@@ -1,6 +1,6 @@
 /** SPDY/3.1 frames from bytes as they arrive. Data is handed on piece by piece, so that no frame is ever held whole. */
 
-import { toDataView } from "../../../lib/byte-arrays.ts";
+import { toDataView } from "#lib/byte-arrays.ts";
 import { HeaderUnpacker } from "./header-block.ts";
 import {
   controlType,

@@ -1,5 +1,5 @@
 /** Encodes SPDY/3.1 frames. Use one writer per session, because header compression keeps state. */
-import { assert } from "../../../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { HeaderPacker } from "./header-block.ts";
 import {
   controlType,

@@ -4,7 +4,7 @@
  * KiB as the dictionary, and no zlib state is kept.
  */
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
-import { concatenate, toDataView } from "../../../lib/byte-arrays.ts";
+import { concatenate, toDataView } from "#lib/byte-arrays.ts";
 import { spdyDictionary, spdyDictionaryId } from "./spdy-dictionary.ts";
 import { SpdyError, type SpdyHeaders } from "./spdy-frame.ts";
 

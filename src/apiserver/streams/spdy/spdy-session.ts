@@ -4,7 +4,7 @@
  * Sending ignores flow-control windows: Kubernetes' own clients never widen theirs, and a stream would stop at 65,536
  * bytes. TCP slows the server down instead. Bytes that wait to be read here slow the client down.
  */
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { type ByteLink, LinkClosedError } from "../byte-link.ts";
 import { startProbing } from "../probe.ts";
 import { SpdyFrameReader } from "./frame-reader.ts";

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { WebSocket } from "ws";
-import { ApiError } from "../../../api/api-error.ts";
+import { ApiError } from "#api/api-error.ts";
 
 /** The size limit of a message, which is buffered until complete. Clients mostly send 32 to 64 KiB at a time. */
 const messageBytesMax = 4 * 1024 * 1024;

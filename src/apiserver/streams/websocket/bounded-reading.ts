@@ -1,6 +1,6 @@
 /** Pauses a WebSocket while too many received bytes are unread. */
 import type { WebSocket } from "ws";
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { startProbing } from "../probe.ts";
 
 export class BoundedReading {

@@ -1,6 +1,6 @@
 /** Many channels over one WebSocket, each message naming its own in the first byte: Kubernetes' `channel.k8s.io`. */
 import type { WebSocket } from "ws";
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { LinkClosedError } from "../byte-link.ts";
 import type { Channel } from "../channel.ts";
 import { Inbox } from "../inbox.ts";

@@ -1,6 +1,6 @@
 /** A byte stream over a WebSocket that ignores message boundaries, for tunnelling SPDY. */
 import type { WebSocket } from "ws";
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { type ByteLink, LinkClosedError } from "../byte-link.ts";
 import { Inbox } from "../inbox.ts";
 import { BoundedReading } from "./bounded-reading.ts";

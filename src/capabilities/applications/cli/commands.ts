@@ -1,8 +1,9 @@
 /** Lets the commands for objects take applications. Each loads its code when it is called. */
-import type { CommandSet } from "../../../cli/command-set.ts";
-import type { ApplicationCommands } from "../../../cli/objects/application-words.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { ApplicationRecoveries } from "../../volumes/contract/volume-additions.ts";
+
+import type { ApplicationRecoveries } from "#capabilities/volumes/contract/volume-additions.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import type { ApplicationCommands } from "#cli/objects/application-words.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { ReadAgeKeys } from "./unlock-inputs.ts";
 
 export function applicationVerbs(readAgeKeys: ReadAgeKeys): ApplicationCommands {

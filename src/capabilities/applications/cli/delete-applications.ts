@@ -1,12 +1,12 @@
 /** `bramble delete app`: lists what goes, and asks about the data. */
 
-import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { summarizeClaims } from "../../../api/rules/volumes/per-board-claims.ts";
-import { withoutServerWarnings } from "../../../api/typed-requests.ts";
-import type { DeleteApplicationFlags, NamedApplications } from "../../../cli/objects/application-words.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { describeWayBack } from "../../volumes/contract/restore-command.ts";
+import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { summarizeClaims } from "#api/rules/volumes/per-board-claims.ts";
+import { withoutServerWarnings } from "#api/typed-requests.ts";
+import { describeWayBack } from "#capabilities/volumes/contract/restore-command.ts";
+import type { DeleteApplicationFlags, NamedApplications } from "#cli/objects/application-words.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type DeletionPlan, deleteApplication, planDeletion } from "../contract/deletion.ts";
 import { findKeptSecret } from "../contract/kept-secret.ts";
 import { confirm, printWarnings, readNamed } from "./named-applications.ts";

@@ -1,10 +1,10 @@
 /** Reads the applications that a command names, and asks before it changes them. */
 
-import type { NamedApplications } from "../../../cli/objects/application-words.ts";
-import { findNamed } from "../../../cli/objects/find-named-applications.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { borrowedRightsQuestion } from "../../compose/contract/apply/borrowed-rights.ts";
+import { borrowedRightsQuestion } from "#capabilities/compose/contract/apply/borrowed-rights.ts";
+import type { NamedApplications } from "#cli/objects/application-words.ts";
+import { findNamed } from "#cli/objects/find-named-applications.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type ReadApplication, readApplication } from "../contract/read-application.ts";
 
 /** Like `findNamed`, but yields each with its parts, as they are when its turn comes. */

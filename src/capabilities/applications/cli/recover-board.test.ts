@@ -1,12 +1,12 @@
 /** `bramble volume promote --board` with a real API server. The test answers for the leader. */
 
 import { beforeEach, expect, it } from "vitest";
-import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo, type Trial } from "../../../../test/support/cli/bramble-command.ts";
-import { overviewPath } from "../../../protocol/telemetry/overview.ts";
-import { type Backup, backupListPath } from "../../backups/contract/backup-catalogue.ts";
-import { copyPlanOrder, createInitialPlan } from "../../volumes/contract/copy-plan.ts";
-import { startedEmptyAnnotation } from "../../volumes/contract/volume-names.ts";
+import { type Backup, backupListPath } from "#capabilities/backups/contract/backup-catalogue.ts";
+import { copyPlanOrder, createInitialPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { startedEmptyAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { overviewPath } from "#protocol/telemetry/overview.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo, type Trial } from "#test/support/cli/bramble-command.ts";
 
 const core = "/api/v1/namespaces/default";
 const volumes = "/api/v1/persistentvolumes";

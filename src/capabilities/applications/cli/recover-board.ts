@@ -1,8 +1,8 @@
 /** `bramble volume promote --board`: shows the plan for a lost board's applications, asks once, and carries it out. */
 
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import type { RecoveryFlags } from "../../volumes/contract/volume-additions.ts";
+import type { RecoveryFlags } from "#capabilities/volumes/contract/volume-additions.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
 import { prepareBoardRecovery } from "../contract/lost-board/recover-board.ts";
 import { printWarnings } from "./named-applications.ts";
 

@@ -1,7 +1,8 @@
 /** `bramble volume trash restore app/NAME`. */
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import type { ApplicationRestoreFlags } from "../../volumes/contract/volume-additions.ts";
+
+import type { ApplicationRestoreFlags } from "#capabilities/volumes/contract/volume-additions.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findDeletedApplication } from "../contract/deleted/locate-data.ts";
 import { prepareApplicationRestore } from "../contract/deleted/restore-application.ts";
 import { printWarnings } from "./named-applications.ts";

@@ -1,12 +1,12 @@
 /** `rollout restart`, `rollout undo`, `suspend`, `resume` and `backup now` for applications. */
 
-import { resourceOfKind } from "../../../api/api-path.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { revisionResource } from "../../../api/rules/workload-revisions.ts";
-import type { ApplicationData, NamedApplications } from "../../../cli/objects/application-words.ts";
-import { findNamed } from "../../../cli/objects/find-named-applications.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { readTiesOfNamespace } from "../../backups/contract/restore/restore-group.ts";
+import { resourceOfKind } from "#api/api-path.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { revisionResource } from "#api/rules/workload-revisions.ts";
+import { readTiesOfNamespace } from "#capabilities/backups/contract/restore/restore-group.ts";
+import type { ApplicationData, NamedApplications } from "#cli/objects/application-words.ts";
+import { findNamed } from "#cli/objects/find-named-applications.ts";
+import { UsageError } from "#lib/errors.ts";
 import { backUpApplication, listDataClaims, listDataFolders, locateDataFolders } from "../contract/backup.ts";
 import {
   listRestartWarnings,

@@ -1,7 +1,7 @@
 /** Decrypts the files of a kept project that SOPS has encrypted, with the keys of this machine. */
-import { FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
-import { openProject } from "../../compose/contract/apply/apply-project.ts";
-import type { ProjectInputs } from "../../compose/contract/kept-project.ts";
+import { FileDecrypter } from "#api-machinery/sops/file-decrypter.ts";
+import { openProject } from "#capabilities/compose/contract/apply/apply-project.ts";
+import type { ProjectInputs } from "#capabilities/compose/contract/kept-project.ts";
 
 export type ReadAgeKeys = ConstructorParameters<typeof FileDecrypter>[0];
 

@@ -1,6 +1,6 @@
 /** Finds the pods of an application among the objects that were read with it. */
 
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import type { ReadApplication } from "./read-application.ts";
 
 export function listPodsOf({ objects }: ReadApplication, workloads: readonly PlainObject[]): readonly PlainObject[] {

@@ -1,22 +1,22 @@
 /** Backs up an application's data, by a run of the BackupSchedule that covers its claims. */
 
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import type { Volume } from "../../../api/kinds/volume.ts";
-import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
-import type { Application } from "../../../api/rules/applications/find-applications.ts";
-import { findPodTemplate } from "../../../api/rules/applications/object-uses.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { readFormerFolder } from "../../../api/rules/volumes/former-folders.ts";
-import { ownBoardOf, perBoardVolumeOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { hasStatus, httpStatus } from "../../../api/send-request.ts";
-import { list, type RequestSession, read } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { type BackupSchedule, backupScheduleResource } from "../../backups/contract/backup-schedule.ts";
-import { isPathSelected, isSelectedForBackup } from "../../backups/contract/claim-backup.ts";
-import { noScheduleText, requestBackup } from "../../backups/contract/request-backup.ts";
-import { statusEntriesByKey } from "../../backups/contract/source-entries.ts";
-import { writableHostPath, writableHostPaths } from "../../volumes/contract/host-paths.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
+import type { Application } from "#api/rules/applications/find-applications.ts";
+import { findPodTemplate } from "#api/rules/applications/object-uses.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { readFormerFolder } from "#api/rules/volumes/former-folders.ts";
+import { ownBoardOf, perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
+import { hasStatus, httpStatus } from "#api/send-request.ts";
+import { list, type RequestSession, read } from "#api/typed-requests.ts";
+import { type BackupSchedule, backupScheduleResource } from "#capabilities/backups/contract/backup-schedule.ts";
+import { isPathSelected, isSelectedForBackup } from "#capabilities/backups/contract/claim-backup.ts";
+import { noScheduleText, requestBackup } from "#capabilities/backups/contract/request-backup.ts";
+import { statusEntriesByKey } from "#capabilities/backups/contract/source-entries.ts";
+import { writableHostPath, writableHostPaths } from "#capabilities/volumes/contract/host-paths.ts";
+import { UsageError } from "#lib/errors.ts";
 
 /** Lists the claims with the application's data, also those that it shares. */
 export function listDataClaims({ parts, shared }: Pick<Application, "parts" | "shared">): PlainObject[] {

@@ -1,16 +1,16 @@
 /** Decides which objects go with an application. Pure. An object stays if another may need it, or if that is unknown. */
 
-import { findGroup } from "../../../api/rules/applications/application-ref.ts";
-import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
-import { findPodTemplate } from "../../../api/rules/applications/object-uses.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { isMarkedToKeep } from "../../../api/rules/manifests/plan-prune.ts";
-import { externalAnnotation } from "../../compose/contract/separate-project.ts";
-import { isClaimObject } from "../../compose/contract/workload-data.ts";
-import { deviceResource } from "../../devices/contract/device.ts";
-import { deviceResourceName } from "../../devices/contract/device-names.ts";
-import { certificateVersionAnnotation } from "../../ingress/contract/made-secrets.ts";
-import { variantBaseName } from "../../rollouts/contract/values/variant.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
+import { findPodTemplate } from "#api/rules/applications/object-uses.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { isMarkedToKeep } from "#api/rules/manifests/plan-prune.ts";
+import { externalAnnotation } from "#capabilities/compose/contract/separate-project.ts";
+import { isClaimObject } from "#capabilities/compose/contract/workload-data.ts";
+import { deviceResource } from "#capabilities/devices/contract/device.ts";
+import { deviceResourceName } from "#capabilities/devices/contract/device-names.ts";
+import { certificateVersionAnnotation } from "#capabilities/ingress/contract/made-secrets.ts";
+import { variantBaseName } from "#capabilities/rollouts/contract/values/variant.ts";
 import { findKeptSecret } from "./kept-secret.ts";
 import type { ReadApplication } from "./read-application.ts";
 

@@ -1,8 +1,8 @@
 /** Tells whether a namespace holds nothing of value besides some objects. */
-import { listNamespaceContents } from "../../../api/requests/namespace-contents.ts";
-import { rootCaName } from "../../../api/root-ca-name.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import type { SendRequest } from "../../../api/send-request.ts";
+import { listNamespaceContents } from "#api/requests/namespace-contents.ts";
+import { rootCaName } from "#api/root-ca-name.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { SendRequest } from "#api/send-request.ts";
 
 /** False if any kind cannot be listed, whatever the cause. */
 export async function isNamespaceEmpty(send: SendRequest, namespace: string, going: readonly PlainObject[]) {

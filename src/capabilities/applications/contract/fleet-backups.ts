@@ -1,13 +1,13 @@
 /** Lists the backups of all schedules. A repository that cannot be read hides only its own. */
-import { list, type RequestSession } from "../../../api/typed-requests.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import { list, type RequestSession } from "#api/typed-requests.ts";
 import {
   type Backup,
   backupListPath,
   backupListSchema,
   describeUnreadableSnapshots,
-} from "../../backups/contract/backup-catalogue.ts";
-import { backupScheduleResource } from "../../backups/contract/backup-schedule.ts";
+} from "#capabilities/backups/contract/backup-catalogue.ts";
+import { backupScheduleResource } from "#capabilities/backups/contract/backup-schedule.ts";
+import { messageOf } from "#lib/errors.ts";
 
 export interface FleetBackups {
   /** This fleet's own backups, the newest first, each with the schedule that can read it. */

@@ -1,14 +1,14 @@
 /** Reads the Secret with the Compose file of an application that is a project. */
 
-import { pathOfObject } from "../../../api/api-path.ts";
-import { findObject } from "../../../api/requests/plain-objects.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { nameKeptSecret } from "../../compose/contract/annotations.ts";
-import { hasSameFiles } from "../../compose/contract/kept-history.ts";
-import { type ProjectInputs, readKeptProject } from "../../compose/contract/kept-project.ts";
-import { readProjectLabel } from "../../compose/contract/workload-data.ts";
+import { pathOfObject } from "#api/api-path.ts";
+import { findObject } from "#api/requests/plain-objects.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { nameKeptSecret } from "#capabilities/compose/contract/annotations.ts";
+import { hasSameFiles } from "#capabilities/compose/contract/kept-history.ts";
+import { type ProjectInputs, readKeptProject } from "#capabilities/compose/contract/kept-project.ts";
+import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { ReadApplication } from "./read-application.ts";
 
 /** Returns the value of the project's label; undefined for another application. */

@@ -1,9 +1,9 @@
 /** Finds what keeps an application as it describes it: a ManifestSource, Helm, or a controller. */
-import { findOrigin, type Origin } from "../../../api/requests/find-origin.ts";
-import type { Application } from "../../../api/rules/applications/find-applications.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { findOrigin, type Origin } from "#api/requests/find-origin.ts";
+import type { Application } from "#api/rules/applications/find-applications.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { UsageError } from "#lib/errors.ts";
 
 async function findOwner(session: RequestSession, { workloads }: Application): Promise<Origin | undefined> {
   const owners = await Promise.all(workloads.map((workload) => findOwnerOfObject(session, workload)));

@@ -1,13 +1,9 @@
 /** Reads one application with all its parts. */
-import {
-  type ApplicationRef,
-  applicationKey,
-  workloadResourceNames,
-} from "../../../api/rules/applications/application-ref.ts";
-import { type Application, findApplications } from "../../../api/rules/applications/find-applications.ts";
-import { listResources } from "../../../api/rules/applications/read-applications.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import type { SendRequest } from "../../../api/send-request.ts";
+import { type ApplicationRef, applicationKey, workloadResourceNames } from "#api/rules/applications/application-ref.ts";
+import { type Application, findApplications } from "#api/rules/applications/find-applications.ts";
+import { listResources } from "#api/rules/applications/read-applications.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { SendRequest } from "#api/send-request.ts";
 
 export interface ReadApplication extends Application {
   /** All objects that were listed in the namespace, also those of other applications. */

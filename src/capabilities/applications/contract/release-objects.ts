@@ -1,8 +1,8 @@
 /** Keeps the garbage collector from deleting objects together with their owners. */
-import { pathOfObject } from "../../../api/api-path.ts";
-import { findObject, mergePatch } from "../../../api/requests/plain-objects.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import type { SendRequest } from "../../../api/send-request.ts";
+import { pathOfObject } from "#api/api-path.ts";
+import { findObject, mergePatch } from "#api/requests/plain-objects.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { SendRequest } from "#api/send-request.ts";
 
 /** Removes the references of the `staying` objects to owners that are `going`. Throws `ApiError`. */
 export async function releaseObjects(

@@ -1,19 +1,14 @@
 /** Restarts, stops and starts an application. None of these waits for the pods. */
 
-import {
-  findReasonToRest,
-  orderContainers,
-  restartWorkload,
-  startWorkload,
-} from "../../../api/requests/steer-workload.ts";
-import type { Application } from "../../../api/rules/applications/find-applications.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { isWorkloadActive, readWorkloadState } from "../../../api/rules/workload-state.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { repeatFailedRuns } from "../../compose/contract/apply/run-again.ts";
-import { stopWorkload, takesContainerOrders } from "../../compose/contract/stop-service.ts";
-import { describeUnkeptData } from "../../compose/contract/unkept-data.ts";
+import { findReasonToRest, orderContainers, restartWorkload, startWorkload } from "#api/requests/steer-workload.ts";
+import type { Application } from "#api/rules/applications/find-applications.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { isWorkloadActive, readWorkloadState } from "#api/rules/workload-state.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { repeatFailedRuns } from "#capabilities/compose/contract/apply/run-again.ts";
+import { stopWorkload, takesContainerOrders } from "#capabilities/compose/contract/stop-service.ts";
+import { describeUnkeptData } from "#capabilities/compose/contract/unkept-data.ts";
+import { UsageError } from "#lib/errors.ts";
 import { listPodsOf } from "./application-pods.ts";
 import { refuseOwned } from "./owner.ts";
 import type { ReadApplication } from "./read-application.ts";

@@ -1,21 +1,21 @@
 /** Keeps an undo from bringing back, unnoticed, a password that was replaced because it had leaked. */
 import { z } from "zod";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { base64OfText } from "../../../api/meta/base64.ts";
-import { findPodTemplate } from "../../../api/rules/applications/object-uses.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import { list, type RequestSession } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { type Digests, digestValues } from "../../theft/contract/holding.ts";
-import { digestPlainValues, namePlainValue } from "../../theft/contract/plain-values.ts";
-import { findValuesPlace } from "../../theft/contract/stolen-values.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { base64OfText } from "#api/meta/base64.ts";
+import { findPodTemplate } from "#api/rules/applications/object-uses.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { list, type RequestSession } from "#api/typed-requests.ts";
+import { type Digests, digestValues } from "#capabilities/theft/contract/holding.ts";
+import { digestPlainValues, namePlainValue } from "#capabilities/theft/contract/plain-values.ts";
+import { findValuesPlace } from "#capabilities/theft/contract/stolen-values.ts";
 import {
   boardOfRecord,
   readTheftRecord,
   theftRecordNamespace,
   theftRecordType,
-} from "../../theft/contract/theft-record.ts";
+} from "#capabilities/theft/contract/theft-record.ts";
+import { UsageError } from "#lib/errors.ts";
 import { recordsNamespace, type StoredRecord } from "./deleted/deleted-application.ts";
 import type { ReadApplication } from "./read-application.ts";
 

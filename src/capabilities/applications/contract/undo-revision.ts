@@ -1,23 +1,23 @@
 /** Returns the workload that was changed last to its previous pod template. */
 
 import { z } from "zod";
-import { pathOfObject, resourceOfKind } from "../../../api/api-path.ts";
-import { readObject } from "../../../api/requests/plain-objects.ts";
-import { readRevisions } from "../../../api/requests/read-revisions.ts";
-import { restoreRevision } from "../../../api/requests/restore-revision.ts";
-import { changedValuesAnnotation } from "../../../api/rules/changed-values.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { stoppedLabel } from "../../../api/rules/stopped-workload.ts";
-import { digestTemplate, restartedAtKey, runStateSchema } from "../../../api/rules/template-essence.ts";
+import { pathOfObject, resourceOfKind } from "#api/api-path.ts";
+import { readObject } from "#api/requests/plain-objects.ts";
+import { readRevisions } from "#api/requests/read-revisions.ts";
+import { restoreRevision } from "#api/requests/restore-revision.ts";
+import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { stoppedLabel } from "#api/rules/stopped-workload.ts";
+import { digestTemplate, restartedAtKey, runStateSchema } from "#api/rules/template-essence.ts";
 import {
   type RevisionTemplate,
   revisionResource,
   revisionTemplateSchema,
   type WorkloadRevision,
-} from "../../../api/rules/workload-revisions.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { listTemplateChanges } from "../../rollouts/contract/history/template-changes.ts";
+} from "#api/rules/workload-revisions.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { listTemplateChanges } from "#capabilities/rollouts/contract/history/template-changes.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { UndoStep } from "./undo-step.ts";
 
 export interface WorkloadHistory {

@@ -1,4 +1,4 @@
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 
 /** One way to take a change back. */
 export interface UndoStep {

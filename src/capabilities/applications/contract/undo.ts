@@ -1,9 +1,13 @@
 /** Takes back the last change of an application: see `docs/design/applications.md`. */
 
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { digestAppliedTemplate, findAppliedDigest, findPreviousSecret } from "../../compose/contract/kept-history.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import {
+  digestAppliedTemplate,
+  findAppliedDigest,
+  findPreviousSecret,
+} from "#capabilities/compose/contract/kept-history.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findKeptSecret } from "./kept-secret.ts";
 import { refuseOwned } from "./owner.ts";
 import type { ReadApplication } from "./read-application.ts";

@@ -1,15 +1,15 @@
 /** Edit, Restart, Stop, Start, Undo, Back up and Delete. The operations are those of the commands. */
-import { groupOf } from "../../../api/api-path.ts";
-import type { Action, KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { ActionButton, type Task, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { EditLink } from "../../../dashboard/parts/edit-link.tsx";
-import { DeleteButton } from "../../../dashboard/parts/object-actions.tsx";
-import { useOrigin } from "../../../dashboard/parts/origin-notice.tsx";
-import { useApplicationClaims } from "../../../dashboard/parts/use-application-claims.ts";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { type ApplicationState, routeToApplication } from "../../../dashboard/state/applications.ts";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
-import { isRollingOut } from "../../../dashboard/state/workload-progress.ts";
+import { groupOf } from "#api/api-path.ts";
+import type { Action, KubeApi } from "#dashboard/link/kube-api.ts";
+import { ActionButton, type Task, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { EditLink } from "#dashboard/parts/edit-link.tsx";
+import { DeleteButton } from "#dashboard/parts/object-actions.tsx";
+import { useOrigin } from "#dashboard/parts/origin-notice.tsx";
+import { useApplicationClaims } from "#dashboard/parts/use-application-claims.ts";
+import { hrefOf } from "#dashboard/routes.ts";
+import { type ApplicationState, routeToApplication } from "#dashboard/state/applications.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { isRollingOut } from "#dashboard/state/workload-progress.ts";
 import { planDeletionTask } from "./deletion-task.tsx";
 import { planBackup, planRestart, planStart, planStop, planUndoTask } from "./steering-tasks.tsx";
 import { readSubject, type Subject } from "./subject.ts";

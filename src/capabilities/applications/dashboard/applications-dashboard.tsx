@@ -1,9 +1,9 @@
 /** The buttons for an application's whole life: on its page, in the trash, and on the page of a lost board. */
 
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import type { BoardState } from "../../../dashboard/state/fleet-state.ts";
-import { claims } from "../../../dashboard/store.ts";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import type { BoardState } from "#dashboard/state/fleet-state.ts";
+import { claims } from "#dashboard/store.ts";
 
 const BoardRecoveryButton = onDemand(() => import("./board-recovery.tsx").then((code) => code.BoardRecoveryButton));
 

@@ -1,8 +1,8 @@
 /** The button that lets all applications of a lost board go on elsewhere. */
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { openRequestSession } from "../../../dashboard/link/request-session.ts";
-import { ActionButton, type Task } from "../../../dashboard/parts/actions.tsx";
-import { UsageError } from "../../../lib/errors.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { openRequestSession } from "#dashboard/link/request-session.ts";
+import { ActionButton, type Task } from "#dashboard/parts/actions.tsx";
+import { UsageError } from "#lib/errors.ts";
 import { type BoardRecovery, prepareBoardRecovery } from "../contract/lost-board/recover-board.ts";
 import { DialogList } from "./dialog-list.tsx";
 import { showWarning } from "./subject.ts";

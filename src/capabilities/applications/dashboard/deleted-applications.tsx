@@ -1,16 +1,16 @@
 /** The deleted applications in the trash, each with the button that brings it back. */
 import { useSignal } from "@preact/signals";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { applicationKey } from "../../../api/rules/applications/application-ref.ts";
-import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
-import { listApplications } from "../../../api/rules/applications/read-applications.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import { list } from "../../../api/typed-requests.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { openRequestSession } from "../../../dashboard/link/request-session.ts";
-import { ActionButton, showNotice, type Task } from "../../../dashboard/parts/actions.tsx";
-import { Ago } from "../../../dashboard/parts/figures.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
+import { nodeResource } from "#api/kinds/node.ts";
+import { applicationKey } from "#api/rules/applications/application-ref.ts";
+import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
+import { listApplications } from "#api/rules/applications/read-applications.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { list } from "#api/typed-requests.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { openRequestSession } from "#dashboard/link/request-session.ts";
+import { ActionButton, showNotice, type Task } from "#dashboard/parts/actions.tsx";
+import { Ago } from "#dashboard/parts/figures.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
 import { findFile, listRecords, type StoredRecord } from "../contract/deleted/deleted-application.ts";
 import { hasDataIn, listTrash } from "../contract/deleted/locate-data.ts";
 import { DialogList } from "./dialog-list.tsx";

@@ -1,9 +1,9 @@
 /** The question before an application is deleted: it lists what goes and what stays, and asks about the data. */
 import { type Signal, signal } from "@preact/signals";
-import { recreateObject } from "../../../api/requests/recreate-object.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import type { Task } from "../../../dashboard/parts/actions.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
+import { recreateObject } from "#api/requests/recreate-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { Task } from "#dashboard/parts/actions.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
 import { type DeletionPlan, deleteApplication, planDeletion } from "../contract/deletion.ts";
 import { DialogList } from "./dialog-list.tsx";
 import type { Subject } from "./subject.ts";

@@ -1,8 +1,8 @@
 /** The questions and answers of Restart, Stop, Start, Undo and Back up. */
 
-import { setStopped } from "../../../api/requests/steer-workload.ts";
-import type { Task } from "../../../dashboard/parts/actions.tsx";
-import { stopWorkload } from "../../compose/contract/stop-service.ts";
+import { setStopped } from "#api/requests/steer-workload.ts";
+import { stopWorkload } from "#capabilities/compose/contract/stop-service.ts";
+import type { Task } from "#dashboard/parts/actions.tsx";
 import { backUpApplication } from "../contract/backup.ts";
 import { listStopWarnings, restartApplication, startApplication, stopApplication } from "../contract/steer.ts";
 import { planUndo } from "../contract/undo.ts";

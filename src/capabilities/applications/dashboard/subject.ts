@@ -1,11 +1,11 @@
 /** Reads the application that a button acts on, at the time of the click. */
-import { resourceOfKind } from "../../../api/api-path.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { openRequestSession } from "../../../dashboard/link/request-session.ts";
-import { showNotice } from "../../../dashboard/parts/actions.tsx";
-import type { ApplicationState } from "../../../dashboard/state/applications.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { resourceOfKind } from "#api/api-path.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { openRequestSession } from "#dashboard/link/request-session.ts";
+import { showNotice } from "#dashboard/parts/actions.tsx";
+import type { ApplicationState } from "#dashboard/state/applications.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type ReadApplication, readApplication } from "../contract/read-application.ts";
 
 export interface Subject {

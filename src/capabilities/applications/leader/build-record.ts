@@ -1,19 +1,19 @@
 /** Decides what is kept of an application whose objects are deleted one by one. Pure. */
 
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { applicationKey } from "../../../api/rules/applications/application-ref.ts";
-import type { Application } from "../../../api/rules/applications/find-applications.ts";
-import { annotationsToRestore } from "../../../api/rules/applications/first-created.ts";
-import { findPodTemplate } from "../../../api/rules/applications/object-uses.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { hasSameFiles } from "../../compose/contract/kept-history.ts";
-import { isClaimObject, readProjectLabel } from "../../compose/contract/workload-data.ts";
-import { deviceResource } from "../../devices/contract/device.ts";
-import { hadDirectory } from "../../volumes/contract/volume-creation.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { applicationKey } from "#api/rules/applications/application-ref.ts";
+import type { Application } from "#api/rules/applications/find-applications.ts";
+import { annotationsToRestore } from "#api/rules/applications/first-created.ts";
+import { findPodTemplate } from "#api/rules/applications/object-uses.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { hasSameFiles } from "#capabilities/compose/contract/kept-history.ts";
+import { isClaimObject, readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
+import { deviceResource } from "#capabilities/devices/contract/device.ts";
+import { hadDirectory } from "#capabilities/volumes/contract/volume-creation.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { isVariantOf } from "../contract/choose-removals.ts";
 import {
   type DeletedApplication,

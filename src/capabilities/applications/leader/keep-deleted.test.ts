@@ -1,16 +1,16 @@
 /** What a real API server keeps of deleted applications, and when the leader removes that. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { createSender } from "../../../client/reply.ts";
-import { SharedInformers } from "../../../client/shared-informers.ts";
-import { runControllers } from "../../../controllers/start-controllers.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { seededRandom } from "../../../lib/random.ts";
-import { secretHolding } from "../../theft/contract/holding.ts";
-import { theftRecord, toExposure } from "../../theft/contract/theft-record.ts";
+import { secretHolding } from "#capabilities/theft/contract/holding.ts";
+import { theftRecord, toExposure } from "#capabilities/theft/contract/theft-record.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { createSender } from "#client/reply.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { epochMs } from "#lib/dates.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { listRecords } from "../contract/deleted/deleted-application.ts";
 import { applicationsLeader } from "./reconcile.ts";
 

@@ -5,37 +5,37 @@
 
 import { createHash } from "node:crypto";
 import { z } from "zod";
-import { groupOf } from "../../../api/api-path.ts";
-import { isConfigMap, isSecret, isVolume } from "../../../api/kinds/kind-guards.ts";
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { findGroup, workloadResourceNames } from "../../../api/rules/applications/application-ref.ts";
-import { mayTieClaims } from "../../../api/rules/applications/claim-ties.ts";
-import { type Application, findApplications } from "../../../api/rules/applications/find-applications.ts";
-import { type PlainObject, plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
+import { groupOf } from "#api/api-path.ts";
+import { isConfigMap, isSecret, isVolume } from "#api/kinds/kind-guards.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { findGroup, workloadResourceNames } from "#api/rules/applications/application-ref.ts";
+import { mayTieClaims } from "#api/rules/applications/claim-ties.ts";
+import { type Application, findApplications } from "#api/rules/applications/find-applications.ts";
+import { type PlainObject, plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
 import {
   type AdmissionContext,
   type AdmissionRequest,
   mergeSideWrites,
   noSideWrites,
   type SideWrites,
-} from "../../../apiserver/admission/admission.ts";
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import { encodeObject } from "../../../apiserver/storage/object-codec.ts";
-import { objectKey } from "../../../apiserver/storage/object-key.ts";
-import { readCollection } from "../../../apiserver/storage/object-store.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { isClaimObject } from "../../compose/contract/workload-data.ts";
-import { withRunningValues } from "../../rollouts/contract/values/running-values.ts";
-import { isCopyName } from "../../rollouts/contract/values/stamped-copies.ts";
-import { describeWayBack } from "../../volumes/contract/restore-command.ts";
-import { noteApplication } from "../../volumes/contract/volume-origin.ts";
+} from "#apiserver/admission/admission.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { encodeObject } from "#apiserver/storage/object-codec.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
+import { isClaimObject } from "#capabilities/compose/contract/workload-data.ts";
+import { withRunningValues } from "#capabilities/rollouts/contract/values/running-values.ts";
+import { isCopyName } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
+import { describeWayBack } from "#capabilities/volumes/contract/restore-command.ts";
+import { noteApplication } from "#capabilities/volumes/contract/volume-origin.ts";
+import { epochMs } from "#lib/dates.ts";
+import { memoize } from "#lib/memoize.ts";
+import { sameJson } from "#lib/same-json.ts";
 import {
   buildRecordData,
   type DeletedApplication,

@@ -1,9 +1,9 @@
 /** Decides how long the objects of a deleted application are kept. Pure. */
-import type { Node } from "../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import { volumeReportOf } from "../../volumes/contract/volume-report.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { volumeReportOf } from "#capabilities/volumes/contract/volume-report.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { memoize } from "#lib/memoize.ts";
 import {
   type DeletedApplication,
   type FormerVolume,

@@ -1,10 +1,10 @@
 /** Reads the objects of a namespace that belong to no application with a record. */
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { collectionPath } from "../../../api/resource-path.ts";
-import { plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
-import type { AdmissionContext } from "../../../apiserver/admission/admission.ts";
-import { readCollection } from "../../../apiserver/storage/object-store.ts";
-import { isRestorable, limitsPods } from "../../backups/contract/restorable-objects.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { collectionPath } from "#api/resource-path.ts";
+import { plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import type { AdmissionContext } from "#apiserver/admission/admission.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
+import { isRestorable, limitsPods } from "#capabilities/backups/contract/restorable-objects.ts";
 import type { Neighbour } from "../contract/deleted/deleted-application.ts";
 import { toManifest } from "./build-record.ts";
 

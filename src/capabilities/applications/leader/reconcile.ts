@@ -1,16 +1,16 @@
 /** Removes the objects and files of deleted applications that nobody can restore any more. */
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { applicationKey } from "../../../api/rules/applications/application-ref.ts";
-import { listApplications } from "../../../api/rules/applications/read-applications.ts";
-import { done, type Outcome } from "../../../client/controller.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { defineController, watch } from "../../../client/define-controller.ts";
-import { createSender } from "../../../client/reply.ts";
-import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { applicationKey } from "#api/rules/applications/application-ref.ts";
+import { listApplications } from "#api/rules/applications/read-applications.ts";
+import { done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { createSender } from "#client/reply.ts";
+import type { ControllerExtension } from "#controllers/controller-extension.ts";
+import { epochMs } from "#lib/dates.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import {
   readRecord,
   recordPrefix,

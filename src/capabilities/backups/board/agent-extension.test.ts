@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { passTime } from "../../../../test/support/lib/pass-time.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
 import { savedPathsKind } from "../contract/saved-paths.ts";
 import { savedPathsExtension } from "./agent-extension.ts";
 

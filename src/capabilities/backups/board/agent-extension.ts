@@ -1,10 +1,10 @@
 /** Makes a pod wait for a missing path that a backup has. The agent would create it empty. */
-import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import { requireResponsive } from "../../../agent/volumes/host-path.ts";
-import { pathExists } from "../../../agent/volumes/path-exists.ts";
-import { failedMountError } from "../../../agent/volumes/volume-files.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { isWithin } from "../../../lib/is-within.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import { requireResponsive } from "#agent/volumes/host-path.ts";
+import { pathExists } from "#agent/volumes/path-exists.ts";
+import { failedMountError } from "#agent/volumes/volume-files.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { isWithin } from "#lib/is-within.ts";
 import {
   describeMissingPath,
   listMountedHostPaths,

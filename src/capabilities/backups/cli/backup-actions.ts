@@ -1,7 +1,7 @@
 /** The actions behind `bramble backup` that need no fleet. */
 
-import type { RestoredFleet, RestoreOptions } from "../../../cli/cli-actions.ts";
-import type { BoardPath } from "../../volumes/contract/host-paths.ts";
+import type { BoardPath } from "#capabilities/volumes/contract/host-paths.ts";
+import type { RestoredFleet, RestoreOptions } from "#cli/cli-actions.ts";
 import type { Backup, BackupList } from "../contract/backup-catalogue.ts";
 
 /** A backup repository, and its credential files. Other credentials come from restic's environment variables. */

@@ -1,16 +1,16 @@
 /** Registers `bramble backup`. */
 
 import { type Command, Option } from "commander";
-import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { acceptApplicationAsClaim } from "../../../cli/objects/application-claim.ts";
-import { type ApplicationCommands, parseApplications } from "../../../cli/objects/application-words.ts";
-import { namespacedCommand, type PlaceFlags } from "../../../cli/objects/object-options.ts";
-import { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { withNamespaceFallback } from "../../../cli/objects/with-share.ts";
-import { nameParser } from "../../../cli/option-values.ts";
-import { formatOption, type OutputFormat } from "../../../cli/output.ts";
-import { addBoardOptions, addConnectionOptions } from "../../../cli/shared-options.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { CliActions, CliContext } from "#cli/cli-actions.ts";
+import { acceptApplicationAsClaim } from "#cli/objects/application-claim.ts";
+import { type ApplicationCommands, parseApplications } from "#cli/objects/application-words.ts";
+import { namespacedCommand, type PlaceFlags } from "#cli/objects/object-options.ts";
+import { ObjectSession } from "#cli/objects/object-session.ts";
+import { withNamespaceFallback } from "#cli/objects/with-share.ts";
+import { nameParser } from "#cli/option-values.ts";
+import { formatOption, type OutputFormat } from "#cli/output.ts";
+import { addBoardOptions, addConnectionOptions } from "#cli/shared-options.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { BackupList } from "../contract/backup-catalogue.ts";
 import { selectOfBoard } from "../contract/board-summary.ts";
 import { parseRepository } from "../contract/repository-address.ts";

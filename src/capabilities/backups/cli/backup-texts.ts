@@ -1,12 +1,12 @@
 /** The output of `bramble backup`. */
 
-import { formatTime } from "../../../api/meta/time.ts";
-import { holdAnnotation } from "../../../api/volume-names.ts";
-import { textTable } from "../../../cli/output.ts";
-import { rekeyedBoardsNotice, restoredKeysNotice } from "../../../cli/snapshot-commands.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
+import { textTable } from "#cli/output.ts";
+import { rekeyedBoardsNotice, restoredKeysNotice } from "#cli/snapshot-commands.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
 import { summarizeSavedClaims } from "../contract/board-summary.ts";
 import { newerBackupRemedy } from "../contract/restore/newer-backup.ts";

@@ -2,17 +2,17 @@
  * `bramble backup restore app/NAME`: restores the claims and folders of an application from one backup. Each board's own
  * data comes from that board's backup.
  */
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
-import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { list } from "../../../api/typed-requests.ts";
-import type { ApplicationData } from "../../../cli/objects/application-words.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { dataMissingCondition } from "../../volumes/contract/volume-names.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { list } from "#api/typed-requests.ts";
+import { dataMissingCondition } from "#capabilities/volumes/contract/volume-names.ts";
+import type { ApplicationData } from "#cli/objects/application-words.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { UsageError } from "#lib/errors.ts";
 import {
   areSavedAtOneMoment,
   type Backup,

@@ -1,9 +1,9 @@
 /** Restores the own data of many boards, one after the other. A board that is away or fails holds up no other. */
 
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { find, type RequestSession } from "../../../api/typed-requests.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { FleetUnreachableError, UsageError } from "../../../lib/errors.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { find, type RequestSession } from "#api/typed-requests.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { FleetUnreachableError, UsageError } from "#lib/errors.ts";
 
 interface Boards {
   readonly connected: readonly string[];

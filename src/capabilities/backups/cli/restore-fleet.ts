@@ -1,8 +1,8 @@
 /** `bramble backup restore fleet`: its question, and its report. */
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import { configuredDataDir } from "../../../cli/reset-commands.ts";
-import { type BoardFlags, defaultDataDir, startCommandLine, toBoardOptions } from "../../../cli/shared-options.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import { configuredDataDir } from "#cli/reset-commands.ts";
+import { type BoardFlags, defaultDataDir, startCommandLine, toBoardOptions } from "#cli/shared-options.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { BackupActions, FleetReplacement, RepositoryOptions } from "./backup-actions.ts";
 import { describeReplacement, describeRestoredFleet } from "./backup-texts.ts";
 

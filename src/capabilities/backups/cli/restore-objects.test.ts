@@ -1,15 +1,15 @@
 /** `bramble backup restore claim` for the two claims of one pod, with a real API server. The test plays a leader of 0.8.0. */
 
 import { beforeEach, describe, expect, it } from "vitest";
-import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import { ownFeatures } from "../../../api/declared-features.ts";
-import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
-import { ownBoardLabel } from "../../../api/rules/volumes/per-board-claims.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import { successBody } from "../../../client/reply.ts";
-import { copyPlanOrder, createInitialPlan } from "../../volumes/contract/copy-plan.ts";
-import { beginLineage, formatPosition } from "../../volumes/contract/position.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { ownBoardLabel } from "#api/rules/volumes/per-board-claims.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { copyPlanOrder, createInitialPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { beginLineage, formatPosition } from "#capabilities/volumes/contract/position.ts";
+import { successBody } from "#client/reply.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { type BackupList, backupListPath, backupObjectsPath } from "../contract/backup-catalogue.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { pathRestoreOrder, pathRestoreReport } from "../contract/path-restore.ts";

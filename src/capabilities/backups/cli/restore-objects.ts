@@ -1,21 +1,18 @@
 /** `bramble backup restore claim`, `path` and `namespace`. The command marks the claims and the schedule, and the leader brings their data back. */
 
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../api/kinds/persistent-volume-claim.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { findApplication } from "../../../api/rules/applications/read-applications.ts";
-import { makesPods } from "../../../api/rules/manifests/plan-prune.ts";
-import { normalizeAbsolutePath } from "../../../api/rules/volumes/data-path.ts";
-import { explainOtherBoard, ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { createUnlessExists } from "../../../api/typed-requests.ts";
-import { holdAnnotation } from "../../../api/volume-names.ts";
-import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { findApplication } from "#api/rules/applications/read-applications.ts";
+import { makesPods } from "#api/rules/manifests/plan-prune.ts";
+import { normalizeAbsolutePath } from "#api/rules/volumes/data-path.ts";
+import { explainOtherBoard, ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { createUnlessExists } from "#api/typed-requests.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
+import { splitIntoClaimGroups } from "#capabilities/volumes/contract/claim-groups.ts";
+import { formatObjectName, type ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import {
   areSavedAtOneMoment,
   type Backup,

@@ -2,9 +2,9 @@
  * Gives a namespace that was created again the Pod Security level of its backup. The API accepts a user's workload whose
  * pods that level refuses, so without the level a restore would start those pods.
  */
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { patch, type RequestSession, read } from "../../../api/typed-requests.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { patch, type RequestSession, read } from "#api/typed-requests.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
 import { isOlderThanNamespace } from "../contract/backups-since.ts";
 

@@ -1,11 +1,11 @@
 /** Finds a BackupSchedule, lists its backups, starts one and releases one. */
 
-import { findCondition } from "../../../api/meta/condition.ts";
-import { patch, read } from "../../../api/typed-requests.ts";
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { patch, read } from "#api/typed-requests.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { UsageError } from "#lib/errors.ts";
 import {
   type Backup,
   type BackupList,

@@ -7,9 +7,9 @@
  * tags. It is replaced by a shorter one while the backup is kept for only some of its boards.
  */
 import { z } from "zod";
-import { UsageError } from "../../../lib/errors.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import { percentDecode } from "../../../lib/percent-decode.ts";
+import { UsageError } from "#lib/errors.ts";
+import { memoize } from "#lib/memoize.ts";
+import { percentDecode } from "#lib/percent-decode.ts";
 import { claimKeyOfFormerFolder } from "./former-folder-keys.ts";
 
 export const resticSnapshotSchema = z.object({

@@ -1,5 +1,5 @@
 /** Reads the credentials of a repository from the keys of a Secret, or from files. */
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import { BackupError, credentialKeys, type Repository } from "./backup-jobs.ts";
 
 export type CredentialKey = (typeof credentialKeys)[number];

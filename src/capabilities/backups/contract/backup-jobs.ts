@@ -5,9 +5,9 @@
  * A job carries the repository's credentials, so a board has them only while it works for a backup, and only in memory.
  */
 import { z } from "zod";
-import { lacksFeature } from "../../../api/declared-features.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { encodeJsonLine, readJsonLines } from "../../../protocol/json-lines.ts";
+import { lacksFeature } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { encodeJsonLine, readJsonLines } from "#protocol/json-lines.ts";
 import { snapshotListSchema } from "./backup-catalogue.ts";
 
 const jobLineBytesMax = 16 * 1024 * 1024;

@@ -1,9 +1,10 @@
 /** Tells the leader's volumes which backups their claims have. */
-import { memoize } from "../../../lib/memoize.ts";
-import type { ClaimName } from "../../volumes/contract/claim-groups.ts";
-import type { DataInstance } from "../../volumes/contract/data-instances.ts";
-import { parsePosition } from "../../volumes/contract/position.ts";
-import type { BackupReader } from "../../volumes/contract/volume-additions.ts";
+
+import type { ClaimName } from "#capabilities/volumes/contract/claim-groups.ts";
+import type { DataInstance } from "#capabilities/volumes/contract/data-instances.ts";
+import { parsePosition } from "#capabilities/volumes/contract/position.ts";
+import type { BackupReader } from "#capabilities/volumes/contract/volume-additions.ts";
+import { memoize } from "#lib/memoize.ts";
 import { type BackupSchedule, backupScheduleResource } from "./backup-schedule.ts";
 import { claimKeyOfFormerFolder } from "./former-folder-keys.ts";
 import { pathKey } from "./path-key.ts";

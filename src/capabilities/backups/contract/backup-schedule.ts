@@ -1,9 +1,9 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
-import { conditionSchema, findCondition } from "../../../api/meta/condition.ts";
-import { labelSelectorSchema } from "../../../api/meta/label-selector.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
+import { conditionSchema, findCondition } from "#api/meta/condition.ts";
+import { labelSelectorSchema } from "#api/meta/label-selector.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
 import {
   define,
   definitionPrefix,
@@ -15,20 +15,20 @@ import {
   requiredText,
   text,
   textList,
-} from "../../../api/meta/schema.ts";
-import { time } from "../../../api/meta/time.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, formatAge, nameColumn } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { nextRunTime } from "../../../api/rules/cron-job/schedule-times.ts";
-import { isTimeZone, type TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
-import { validateEach, validateText } from "../../../api/validation/checks.ts";
-import { validateLabelSelector } from "../../../api/validation/label-selector.ts";
-import { dnsLabel, dnsSubdomain } from "../../../api/validation/names.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
-import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
+} from "#api/meta/schema.ts";
+import { time } from "#api/meta/time.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, formatAge, nameColumn } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { nextRunTime } from "#api/rules/cron-job/schedule-times.ts";
+import { isTimeZone, type TimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { type Cause, forbidden, invalid, required } from "#api/validation/cause.ts";
+import { validateEach, validateText } from "#api/validation/checks.ts";
+import { validateLabelSelector } from "#api/validation/label-selector.ts";
+import { dnsLabel, dnsSubdomain } from "#api/validation/names.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
+import { destinationNamespace } from "#capabilities/monitoring/contract/destination-settings.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { parseRepository } from "./repository-address.ts";
 
 const prefix = definitionPrefix.bramble;

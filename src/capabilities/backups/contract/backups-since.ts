@@ -2,8 +2,8 @@
  * Limits which backups a namespace may restore. A backup that is older than the namespace has the data of a deleted
  * namespace of the same name, which may have had other owners.
  */
-import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
-import { parseTime } from "../../../api/meta/time.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { parseTime } from "#api/meta/time.ts";
 import type { Backup } from "./backup-catalogue.ts";
 
 /** On a Namespace, by restores: the time from which backups count as its own, if that is before its creation. */

@@ -1,14 +1,14 @@
 /** Decides which claims and paths are in backups. */
 
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { perBoardVolumeOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { type BoardPath, findManualVolumePaths } from "../../volumes/contract/host-paths.ts";
-import { asideOfAnnotation } from "../../volumes/contract/volume-names.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { type BoardPath, findManualVolumePaths } from "#capabilities/volumes/contract/host-paths.ts";
+import { asideOfAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import type { BackedUpSource, BackupSchedule, BackupScheduleSpec } from "./backup-schedule.ts";
 import { listsFormerFolder } from "./former-folder-keys.ts";
 import { findListedRoot } from "./path-key.ts";

@@ -3,12 +3,12 @@
  * the leader looks for their newest data. The search is a condition, because users cannot write a claim's status.
  */
 
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
-import { holdAnnotation } from "../../../api/volume-names.ts";
-import { searchOwner } from "../../volumes/contract/operations/claim-holds.ts";
-import { formatRestoreReason, searchHold } from "../../volumes/contract/operations/released-holds.ts";
-import { dataSearchCondition } from "../../volumes/contract/volume-names.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
+import { searchOwner } from "#capabilities/volumes/contract/operations/claim-holds.ts";
+import { formatRestoreReason, searchHold } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { dataSearchCondition } from "#capabilities/volumes/contract/volume-names.ts";
 import { type RestoreRequest, readRestoreRequest, restoreAnnotations } from "./restoring.ts";
 
 /**

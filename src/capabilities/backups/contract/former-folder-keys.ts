@@ -3,9 +3,9 @@
  * folder over goes on with those backups.
  */
 
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { formerFolderOfNamespace, formerFoldersRoot } from "../../../api/rules/volumes/former-folders.ts";
-import { namePerBoardClaim, ownBoardOf, perBoardVolumeOf } from "../../../api/rules/volumes/per-board-claims.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { formerFolderOfNamespace, formerFoldersRoot } from "#api/rules/volumes/former-folders.ts";
+import { namePerBoardClaim, ownBoardOf, perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
 import type { BackupScheduleSpec } from "./backup-schedule.ts";
 import { findListedRoot, parsePathKey } from "./path-key.ts";
 

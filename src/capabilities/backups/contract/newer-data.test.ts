@@ -1,6 +1,11 @@
 import { expect, it } from "vitest";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { beginChosenBranch, beginLineage, formatPosition, stepPosition } from "../../volumes/contract/position.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import {
+  beginChosenBranch,
+  beginLineage,
+  formatPosition,
+  stepPosition,
+} from "#capabilities/volumes/contract/position.ts";
 import { describeNewerData } from "./newer-data.ts";
 
 const saved = beginLineage("a");

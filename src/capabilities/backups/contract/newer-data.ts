@@ -1,13 +1,13 @@
 /** Compares a backup of a claim with the claim's data on boards, and tells of data that is newer. */
-import type { Position } from "../../../api/kinds/data-position.ts";
-import { unreachable } from "../../../lib/assert.ts";
+import type { Position } from "#api/kinds/data-position.ts";
 import {
   type DataInstance,
   formatCommandToUse,
   type InstanceFacts,
   listDataInstances,
-} from "../../volumes/contract/data-instances.ts";
-import { comparePositions, isAhead, mayReplace, parsePosition } from "../../volumes/contract/position.ts";
+} from "#capabilities/volumes/contract/data-instances.ts";
+import { comparePositions, isAhead, mayReplace, parsePosition } from "#capabilities/volumes/contract/position.ts";
+import { unreachable } from "#lib/assert.ts";
 import type { SavedClaim } from "./backup-catalogue.ts";
 
 /**

@@ -2,7 +2,7 @@
  * A fleet that is set up again from its files begins with empty data, and saves that beside the backups of the lost
  * fleet. Whether that data is wanted is a question for a person. Pure.
  */
-import { toShellWord } from "../../../lib/quote-for-shell.ts";
+import { toShellWord } from "#lib/quote-for-shell.ts";
 import { type Backup, findSavedClaim, type SavedClaim } from "./backup-catalogue.ts";
 import { parsePathKey } from "./path-key.ts";
 

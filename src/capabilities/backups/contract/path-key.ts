@@ -1,7 +1,7 @@
 /** Names the path of a board in backups and schedules, and finds the entry of a schedule that saves it. */
-import { normalizeAbsolutePath } from "../../../api/rules/volumes/data-path.ts";
-import { isWithin } from "../../../lib/is-within.ts";
-import type { BoardPath } from "../../volumes/contract/host-paths.ts";
+import { normalizeAbsolutePath } from "#api/rules/volumes/data-path.ts";
+import type { BoardPath } from "#capabilities/volumes/contract/host-paths.ts";
+import { isWithin } from "#lib/is-within.ts";
 
 /** Returns a key such as `shed:/srv/data`. The colon distinguishes it from the key of a claim. */
 export function pathKey({ board, path }: BoardPath): string {

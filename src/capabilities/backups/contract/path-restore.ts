@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 
 /** On a schedule: a request to restore paths of a board, as JSON. */
 export const restorePathsAnnotation = "bramble.io/restore-paths";

@@ -1,8 +1,8 @@
 /** Starts a run of a BackupSchedule, for commands and pages. */
-import { findCondition } from "../../../api/meta/condition.ts";
-import { askEveryMs, patch, type RequestSession, read, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { askEveryMs, patch, type RequestSession, read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import {
   backupNowAnnotation,
   backupScheduleResource,

@@ -1,14 +1,14 @@
 /** Chooses the objects that bring a namespace back, from a backup or from the trash. Pure. */
 
-import { accountTokenType } from "../../../api/account-token.ts";
-import { isClaim, isPod, isSecret } from "../../../api/kinds/kind-guards.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { managedByLabel, managedByThis } from "../../../api/services/endpoints-labels.ts";
-import { accessGrants } from "../../../protocol/access/account-grants.ts";
-import { isCopyName } from "../../rollouts/contract/values/stamped-copies.ts";
+import { accountTokenType } from "#api/account-token.ts";
+import { isClaim, isPod, isSecret } from "#api/kinds/kind-guards.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { managedByLabel, managedByThis } from "#api/services/endpoints-labels.ts";
+import { isCopyName } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
+import { accessGrants } from "#protocol/access/account-grants.ts";
 import { isTemporaryClaim } from "./claim-backup.ts";
 
 /** These kinds only record the fleet's activity. */

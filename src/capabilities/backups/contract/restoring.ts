@@ -1,16 +1,16 @@
 /** A claim that waits for a restore. One annotation names the backup; `bramble.io/copying` blocks the pods. */
 
 import { z } from "zod";
-import { type AnnotatedObject, defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import { holdAnnotation } from "../../../api/volume-names.ts";
-import { toShellWord } from "../../../lib/quote-for-shell.ts";
+import { type AnnotatedObject, defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
 import {
   formatRestoreReason,
   type HoldableClaim,
   isRestoreReason,
   readHold,
-} from "../../volumes/contract/operations/released-holds.ts";
-import { restoreFailureAnnotation, restoreFromAnnotation } from "../../volumes/contract/volume-names.ts";
+} from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { restoreFailureAnnotation, restoreFromAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { toShellWord } from "#lib/quote-for-shell.ts";
 
 const requestSchema = z.object({
   schedule: z.string(),

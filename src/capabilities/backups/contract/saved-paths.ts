@@ -1,13 +1,13 @@
 /** The paths in backups that a board's pods mount. The board gets them in its slice, and does not create them empty. */
 
 import { z } from "zod";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { claimOfVolume } from "../../../api/pod-claims.ts";
-import { normalizeAbsolutePath } from "../../../api/rules/volumes/data-path.ts";
-import { toShellWord } from "../../../lib/quote-for-shell.ts";
-import type { BoardPath } from "../../volumes/contract/host-paths.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { claimOfVolume } from "#api/pod-claims.ts";
+import { normalizeAbsolutePath } from "#api/rules/volumes/data-path.ts";
+import type { BoardPath } from "#capabilities/volumes/contract/host-paths.ts";
+import { toShellWord } from "#lib/quote-for-shell.ts";
 
 /** The kind of the object in a slice. It has the board's name, and is not stored in the API. */
 export const savedPathsKind = "SavedPaths";

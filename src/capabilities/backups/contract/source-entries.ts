@@ -1,7 +1,7 @@
 /** The entries of claims and paths in a schedule's status, by their keys: `shop/db`, or `shed:/srv/data`. */
-import { formatTime } from "../../../api/meta/time.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import type { ClaimName } from "../../volumes/contract/claim-groups.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { ClaimName } from "#capabilities/volumes/contract/claim-groups.ts";
+import { memoize } from "#lib/memoize.ts";
 import type { Backup } from "./backup-catalogue.ts";
 import type { BackedUpSource, BackupSchedule } from "./backup-schedule.ts";
 import { findListedRoot, parsePathKey, pathKey } from "./path-key.ts";

@@ -1,9 +1,9 @@
 /** Recreates a claim from a backup. */
 
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { holdAnnotation, selectedNodeAnnotation } from "../../../api/volume-names.ts";
-import { formatRestoreReason } from "../../volumes/contract/operations/released-holds.ts";
-import { restoredAnnotation, restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { holdAnnotation, selectedNodeAnnotation } from "#api/volume-names.ts";
+import { formatRestoreReason } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { restoredAnnotation, restoreFailureAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { type RestoreRequest, restoreOrder } from "./restoring.ts";
 
 /** Returns the claim unbound. It gets a volume on the board of its first pod, which waits for the restore. */

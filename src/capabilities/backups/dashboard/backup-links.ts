@@ -1,6 +1,6 @@
 /** The addresses of the backup pages, and the rights that they need. */
-import type { Action } from "../../../dashboard/link/kube-api.ts";
-import { hrefOf } from "../../../dashboard/routes.ts";
+import type { Action } from "#dashboard/link/kube-api.ts";
+import { hrefOf } from "#dashboard/routes.ts";
 
 export const backupsPage = { view: "added", name: "backups" } as const;
 

@@ -1,9 +1,9 @@
 /** The backups in a schedule's repository, newest first. */
 import { useSignal } from "@preact/signals";
-import { ColumnHeads } from "../../../dashboard/parts/column-heads.tsx";
-import { Answered } from "../../../dashboard/parts/use-answer.tsx";
-import { formatBytes, formatCount } from "../../../dashboard/state/format-values.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
+import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
+import { Answered } from "#dashboard/parts/use-answer.tsx";
+import { formatBytes, formatCount } from "#dashboard/state/format-values.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { parseClaimKey } from "../contract/source-entries.ts";

@@ -1,6 +1,6 @@
 /** The backup pages, and the sections that backups add to the storage pages. */
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
 
 const BackupsView = onDemand(() => import("./backups-view.tsx").then((code) => code.BackupsView));
 const HostPaths = onDemand(() => import("./host-paths.tsx").then((code) => code.HostPaths));

@@ -1,9 +1,9 @@
 /** The page of the backup schedules, and the forms below its address. */
 import { useSignal } from "@preact/signals";
-import { useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import { Nothing, Page } from "../../../dashboard/parts/page.tsx";
-import { Answered } from "../../../dashboard/parts/use-answer.tsx";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import { Nothing, Page } from "#dashboard/parts/page.tsx";
+import { Answered } from "#dashboard/parts/use-answer.tsx";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { administratorRight, backupsHref, backupsPage } from "./backup-links.ts";
 import { useSchedules } from "./read-schedules.ts";

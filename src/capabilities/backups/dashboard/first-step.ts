@@ -1,4 +1,4 @@
-import type { FirstStep } from "../../../dashboard/extension.tsx";
+import type { FirstStep } from "#dashboard/extension.tsx";
 
 export const backupStep: FirstStep = {
   rank: 4,

@@ -1,15 +1,15 @@
 /** The paths of boards that pods and BoardJobs write to, with their backups. */
 
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { BoardLink } from "../../../dashboard/parts/board-link.tsx";
-import { Ago } from "../../../dashboard/parts/figures.tsx";
-import { LongName } from "../../../dashboard/parts/long-name.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { sortByName } from "../../../dashboard/state/by-name.ts";
-import { formatCount } from "../../../dashboard/state/format-values.ts";
-import { pods, seenNamespaces } from "../../../dashboard/store.ts";
-import { sharePath } from "../../../protocol/namespace-share.ts";
-import { overviewPath, overviewSchema } from "../../../protocol/telemetry/overview.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { BoardLink } from "#dashboard/parts/board-link.tsx";
+import { Ago } from "#dashboard/parts/figures.tsx";
+import { LongName } from "#dashboard/parts/long-name.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { sortByName } from "#dashboard/state/by-name.ts";
+import { formatCount } from "#dashboard/state/format-values.ts";
+import { pods, seenNamespaces } from "#dashboard/store.ts";
+import { sharePath } from "#protocol/namespace-share.ts";
+import { overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 
 const refreshMs = 30_000;
 

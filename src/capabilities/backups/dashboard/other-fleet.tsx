@@ -1,6 +1,6 @@
 /** Tells a fleet that was set up anew of the backups of the lost one, and offers both ways to get its data back. */
-import { findCondition } from "../../../api/meta/condition.ts";
-import { Command } from "../../../dashboard/parts/command.tsx";
+import { findCondition } from "#api/meta/condition.ts";
+import { Command } from "#dashboard/parts/command.tsx";
 import { type Backup, findGroupInBackup } from "../contract/backup-catalogue.ts";
 import { olderBackupsCondition } from "../contract/backup-schedule.ts";
 import { formatFleetRestoreCommand } from "../contract/older-backups.ts";

@@ -1,8 +1,8 @@
 /** The password of a schedule, with the step of keeping it outside the fleet. */
-import { showNotice } from "../../../dashboard/parts/actions.tsx";
-import { CheckField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import type { Draft } from "../../../dashboard/parts/form/use-draft.ts";
-import { saveFile } from "../../../dashboard/parts/save-file.ts";
+import { showNotice } from "#dashboard/parts/actions.tsx";
+import { CheckField, TextField } from "#dashboard/parts/form/fields.tsx";
+import type { Draft } from "#dashboard/parts/form/use-draft.ts";
+import { saveFile } from "#dashboard/parts/save-file.ts";
 import type { ScheduleFields } from "./schedule-fields.ts";
 
 /** Without letters and digits that look alike, because people may copy the password from paper. */

@@ -1,10 +1,10 @@
 /** Prepares a restore with the steps of `bramble backup restore claim`, and describes its effects. */
 
-import { controllerOf } from "../../../api/meta/owner.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { formatCount } from "../../../dashboard/state/format-values.ts";
-import type { ClaimName } from "../../volumes/contract/claim-groups.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { ClaimName } from "#capabilities/volumes/contract/claim-groups.ts";
+import { formatCount } from "#dashboard/state/format-values.ts";
 import { areSavedAtOneMoment } from "../contract/backup-catalogue.ts";
 import { parsePathKey } from "../contract/path-key.ts";
 import { chooseRestore, type RestoreChoice, type ScheduleBackups } from "../contract/restore/choose-restore.ts";

@@ -1,9 +1,9 @@
 /** Reads the schedules, and the backups in their repositories, while a view is open. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { type Answer, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { connection, session } from "../../../dashboard/store.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { type Answer, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { connection, session } from "#dashboard/store.ts";
 import {
   backupListPath,
   backupListSchema,

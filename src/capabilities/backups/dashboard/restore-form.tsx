@@ -1,19 +1,19 @@
 /** The choices of a restore, with its effects and the button that starts it. */
 
 import { useSignal } from "@preact/signals";
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { openRequestSession } from "../../../dashboard/link/request-session.ts";
-import { errorMessage } from "../../../dashboard/parts/actions.tsx";
-import { BoardsAdvice } from "../../../dashboard/parts/boards-advice.tsx";
-import { CheckField, SelectField } from "../../../dashboard/parts/form/fields.tsx";
-import { useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import { Choices } from "../../../dashboard/parts/page.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { awayBoards, boardsByName, connection } from "../../../dashboard/store.ts";
-import type { ClaimName } from "../../volumes/contract/claim-groups.ts";
-import { OptionNeededError, PinnedPodError } from "../../volumes/contract/claim-operations.ts";
-import { restoredAnnotation } from "../../volumes/contract/volume-names.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import type { ClaimName } from "#capabilities/volumes/contract/claim-groups.ts";
+import { OptionNeededError, PinnedPodError } from "#capabilities/volumes/contract/claim-operations.ts";
+import { restoredAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { openRequestSession } from "#dashboard/link/request-session.ts";
+import { errorMessage } from "#dashboard/parts/actions.tsx";
+import { BoardsAdvice } from "#dashboard/parts/boards-advice.tsx";
+import { CheckField, SelectField } from "#dashboard/parts/form/fields.tsx";
+import { useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { Choices } from "#dashboard/parts/page.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { awayBoards, boardsByName, connection } from "#dashboard/store.ts";
 import { findSavedClaim } from "../contract/backup-catalogue.ts";
 import type { ScheduleBackups } from "../contract/restore/choose-restore.ts";
 import { findUnfinishedRestore } from "../contract/restoring.ts";

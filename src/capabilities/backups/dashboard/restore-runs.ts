@@ -1,6 +1,6 @@
 /** The restores that this tab carries out. They go on while the user looks at other pages. */
 import { signal } from "@preact/signals";
-import { session } from "../../../dashboard/store.ts";
+import { session } from "#dashboard/store.ts";
 
 export interface RestoreRun {
   readonly user: string;

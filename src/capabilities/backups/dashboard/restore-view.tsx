@@ -2,9 +2,9 @@
 
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
-import { notAllowed, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { SelectField } from "../../../dashboard/parts/form/fields.tsx";
-import { Nothing } from "../../../dashboard/parts/page.tsx";
+import { notAllowed, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { SelectField } from "#dashboard/parts/form/fields.tsx";
+import { Nothing } from "#dashboard/parts/page.tsx";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { parseClaimKey, statusEntriesByKey } from "../contract/source-entries.ts";
 import { administratorRight, backupsHref } from "./backup-links.ts";

@@ -1,17 +1,17 @@
 /** One schedule: its state, its times, the last backup of each claim and path, and its backups. */
 
 import { useSignal } from "@preact/signals";
-import { apiPath } from "../../../api/api-path.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { isTimeZone, runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { ColumnHeads } from "../../../dashboard/parts/column-heads.tsx";
-import { Ago, Badge } from "../../../dashboard/parts/figures.tsx";
-import { LongName } from "../../../dashboard/parts/long-name.tsx";
-import { Facts } from "../../../dashboard/parts/page.tsx";
-import { formatBytes, startSentence } from "../../../dashboard/state/format-values.ts";
-import type { Tone } from "../../../dashboard/state/tone.ts";
-import { now, session } from "../../../dashboard/store.ts";
+import { apiPath } from "#api/api-path.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { isTimeZone, runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
+import { Ago, Badge } from "#dashboard/parts/figures.tsx";
+import { LongName } from "#dashboard/parts/long-name.tsx";
+import { Facts } from "#dashboard/parts/page.tsx";
+import { formatBytes, startSentence } from "#dashboard/state/format-values.ts";
+import type { Tone } from "#dashboard/state/tone.ts";
+import { now, session } from "#dashboard/store.ts";
 import {
   type BackupSchedule,
   type BackupScheduleSpec,

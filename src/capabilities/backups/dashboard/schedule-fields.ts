@@ -1,9 +1,9 @@
 /** Converts between the form of a schedule and its objects. Pure. */
 
-import { labelSelectorText } from "../../../api/selectors/label-selector.ts";
-import type { PlannedChange } from "../../../dashboard/link/planned-change.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
+import { labelSelectorText } from "#api/selectors/label-selector.ts";
+import { destinationNamespace } from "#capabilities/monitoring/contract/destination-settings.ts";
+import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type CredentialKey, neededCredentials } from "../contract/backup-credentials.ts";
 import type { BackupSchedule, BackupScheduleSpec } from "../contract/backup-schedule.ts";
 import { parseRepository } from "../contract/repository-address.ts";

@@ -2,14 +2,14 @@
 
 import { useEffect } from "preact/hooks";
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import { hasStatus, httpStatus } from "../../../api/send-request.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
-import { CheckField, ListField, SelectField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import { type Draft, useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import { podsByName } from "../../../dashboard/store.ts";
-import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
+import { apiPath } from "#api/api-path.ts";
+import { hasStatus, httpStatus } from "#api/send-request.ts";
+import { destinationNamespace } from "#capabilities/monitoring/contract/destination-settings.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { CheckField, ListField, SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
+import { type Draft, useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { podsByName } from "#dashboard/store.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { administratorRight, backupsHref, backupsPage } from "./backup-links.ts";
 import { generatePassword, PasswordStep } from "./password-step.tsx";

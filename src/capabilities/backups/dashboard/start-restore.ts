@@ -1,10 +1,10 @@
 /** Carries out a restore in this tab, and records its progress. */
 
-import { type RequestSession, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import { openRequestSession } from "../../../dashboard/link/request-session.ts";
-import { errorMessage, showNotice } from "../../../dashboard/parts/actions.tsx";
-import { session } from "../../../dashboard/store.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { type RequestSession, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { openRequestSession } from "#dashboard/link/request-session.ts";
+import { errorMessage, showNotice } from "#dashboard/parts/actions.tsx";
+import { session } from "#dashboard/store.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findClaim } from "../contract/restore/restore-group.ts";
 import { readRestoreRequest } from "../contract/restoring.ts";
 import { parseClaimKey } from "../contract/source-entries.ts";

@@ -1,9 +1,9 @@
 /** The fields for the place where a schedule stores its backups. */
 
-import { CheckField, SelectField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import type { Draft } from "../../../dashboard/parts/form/use-draft.ts";
-import { Choices } from "../../../dashboard/parts/page.tsx";
-import { boardsByName } from "../../../dashboard/store.ts";
+import { CheckField, SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
+import type { Draft } from "#dashboard/parts/form/use-draft.ts";
+import { Choices } from "#dashboard/parts/page.tsx";
+import { boardsByName } from "#dashboard/store.ts";
 import type { CredentialKey } from "../contract/backup-credentials.ts";
 import type { ScheduleFields } from "./schedule-fields.ts";
 

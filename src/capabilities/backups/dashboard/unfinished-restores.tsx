@@ -4,17 +4,17 @@
  */
 
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import { holdOwnerSchema } from "../../../api/kinds/claim-operation.ts";
-import { holdAnnotation } from "../../../api/volume-names.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { listAll } from "../../../dashboard/link/list-objects.ts";
-import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { Command } from "../../../dashboard/parts/command.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import type { ClaimState } from "../../../dashboard/state/fleet-state.ts";
-import { seenNamespaces, session } from "../../../dashboard/store.ts";
-import type { ClaimName } from "../../volumes/contract/claim-groups.ts";
+import { apiPath } from "#api/api-path.ts";
+import { holdOwnerSchema } from "#api/kinds/claim-operation.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
+import type { ClaimName } from "#capabilities/volumes/contract/claim-groups.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { listAll } from "#dashboard/link/list-objects.ts";
+import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { Command } from "#dashboard/parts/command.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { ClaimState } from "#dashboard/state/fleet-state.ts";
+import { seenNamespaces, session } from "#dashboard/store.ts";
 import {
   findUnfinishedRestore,
   formatBesideName,

@@ -1,9 +1,9 @@
 /** The additions of this capability to the API server. */
 
-import { isClaim } from "../../../api/kinds/kind-guards.ts";
-import { isOfKind } from "../../../api/resource.ts";
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import { restoredAnnotation, restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
+import { isClaim } from "#api/kinds/kind-guards.ts";
+import { isOfKind } from "#api/resource.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { restoredAnnotation, restoreFailureAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { backupListPath, backupObjectsPath } from "../contract/backup-catalogue.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { restorePathsAnnotation } from "../contract/path-restore.ts";

@@ -1,20 +1,20 @@
 /** One run of a schedule: saves the claims and paths, then the fleet's state, then maintains the repository. */
 
-import type { Namespace } from "../../../api/kinds/namespace.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { findCondition, isConditionTrue, withCondition } from "../../../api/meta/condition.ts";
-import { formatTime, parseTime } from "../../../api/meta/time.ts";
-import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
-import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import type { DataUsers } from "../../volumes/contract/data-users.ts";
-import { restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
+import type { Namespace } from "#api/kinds/namespace.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { findCondition, isConditionTrue, withCondition } from "#api/meta/condition.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import type { ClaimTies } from "#api/rules/applications/claim-ties.ts";
+import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import type { DataUsers } from "#capabilities/volumes/contract/data-users.ts";
+import { restoreFailureAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { type ObjectCache, objectKey } from "#client/object-cache.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
 import {
   type Backup,
   type BackupOwner,

@@ -1,10 +1,10 @@
 /** The API routes that let a namespace's user list backups and restore that namespace's claims. */
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { collectionPath } from "../../../api/resource-path.ts";
-import type { OperationSources, ShareRoute } from "../../../apiserver/api-plugin.ts";
-import { outsideShareError } from "../../../apiserver/operations/namespace-share.ts";
-import { ApiClient } from "../../../client/api-client.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { collectionPath } from "#api/resource-path.ts";
+import type { OperationSources, ShareRoute } from "#apiserver/api-plugin.ts";
+import { outsideShareError } from "#apiserver/operations/namespace-share.ts";
+import { ApiClient } from "#client/api-client.ts";
 import {
   type Backup,
   backupListPath,

@@ -1,5 +1,5 @@
 /** Keeps a wrong clock from changing the order of backups, and from expiring good ones. Pure. */
-import { formatTime } from "../../../api/meta/time.ts";
+import { formatTime } from "#api/meta/time.ts";
 import { type Backup, sortKeyMs } from "../contract/backup-catalogue.ts";
 
 const dayMs = 86_400_000;

@@ -1,12 +1,12 @@
 /** The problems of BackupSchedules, and of claims that wait for a person after a restore of the fleet. Pure. */
 
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { parseTime } from "../../../api/meta/time.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import type { Trouble } from "../../../telemetry/attention/trouble.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
 import {
   type BackupSchedule,
   mostImportantCondition,

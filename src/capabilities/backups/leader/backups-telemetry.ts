@@ -1,15 +1,15 @@
 /** Adds the times of the newest backups to claims and host paths, and reports schedules that fail. */
 
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { PathOverview } from "../../../protocol/telemetry/overview.ts";
-import type { ExtensionContext, TelemetryAdditions } from "../../../telemetry/extension.ts";
-import { ageOf, offlineAge } from "../../../telemetry/overview.ts";
-import type { FleetView } from "../../../telemetry/topics/fleet-view.ts";
-import { claimTopic, podTopic } from "../../../telemetry/topics/topic-of.ts";
-import { joinDataUsers, type RunReader } from "../../volumes/contract/data-users.ts";
-import { findManualVolumePaths, writableHostPaths } from "../../volumes/contract/host-paths.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { joinDataUsers, type RunReader } from "#capabilities/volumes/contract/data-users.ts";
+import { findManualVolumePaths, writableHostPaths } from "#capabilities/volumes/contract/host-paths.ts";
+import type { PathOverview } from "#protocol/telemetry/overview.ts";
+import type { ExtensionContext, TelemetryAdditions } from "#telemetry/extension.ts";
+import { ageOf, offlineAge } from "#telemetry/overview.ts";
+import type { FleetView } from "#telemetry/topics/fleet-view.ts";
+import { claimTopic, podTopic } from "#telemetry/topics/topic-of.ts";
 import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
 import { lastClaimBackupTime, lastPathBackupTime } from "../contract/claim-backup.ts";
 import { pathKey } from "../contract/path-key.ts";

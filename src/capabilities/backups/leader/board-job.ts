@@ -1,6 +1,6 @@
 /** Sends one backup job from a voter to a board, and reads the result (`contract/backup-jobs.ts`). */
 
-import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../protocol/board-stream.ts";
+import { type BoardStream, BoardStreamError, type BoardStreams } from "#protocol/board-stream.ts";
 import {
   BackupError,
   type BackupJob,

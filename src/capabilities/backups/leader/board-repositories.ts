@@ -1,6 +1,6 @@
 /** Checks the boards' repositories, and removes their old snapshots. A failure concerns only its own board. */
 
-import { inParallel } from "../../../lib/in-parallel.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import {
   type BackupOwner,
   describeUnreadableSnapshots,

@@ -1,7 +1,7 @@
 /** Gives each board a turn to save its own claims, so that a slow one keeps neither the others nor their backup waiting. */
 
-import type { Clock } from "../../../lib/clock.ts";
-import { inParallel } from "../../../lib/in-parallel.ts";
+import type { Clock } from "#lib/clock.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import { unfinishedError } from "./own-boards.ts";
 
 /** More would only divide the repository's link. */

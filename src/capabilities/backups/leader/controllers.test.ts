@@ -2,24 +2,24 @@
 
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { SimulatedBoards } from "../../../../test/support/capabilities/backups/leader/simulated-boards.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { ownBoardLabel } from "../../../api/rules/volumes/per-board-claims.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { SharedInformers } from "../../../client/shared-informers.ts";
-import { runControllers } from "../../../controllers/start-controllers.ts";
-import { epochMs, fleetDate } from "../../../lib/dates.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { seededRandom } from "../../../lib/random.ts";
-import { runReader } from "../../board-jobs/contract/run-data.ts";
-import { backupHoldings } from "../../theft/contract/holdings/backup-holdings.ts";
-import { theftRecord, toExposure, unknownHolding } from "../../theft/contract/theft-record.ts";
-import { findRepositoryExposure } from "../../theft/leader/exposed-repository.ts";
-import { formatCommandToUse } from "../../volumes/contract/data-instances.ts";
-import { beginChosenBranch, beginLineage, formatPosition } from "../../volumes/contract/position.ts";
-import { claimOperationsController } from "../../volumes/leader/operations/reconcile.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { ownBoardLabel } from "#api/rules/volumes/per-board-claims.ts";
+import { runReader } from "#capabilities/board-jobs/contract/run-data.ts";
+import { backupHoldings } from "#capabilities/theft/contract/holdings/backup-holdings.ts";
+import { theftRecord, toExposure, unknownHolding } from "#capabilities/theft/contract/theft-record.ts";
+import { findRepositoryExposure } from "#capabilities/theft/leader/exposed-repository.ts";
+import { formatCommandToUse } from "#capabilities/volumes/contract/data-instances.ts";
+import { beginChosenBranch, beginLineage, formatPosition } from "#capabilities/volumes/contract/position.ts";
+import { claimOperationsController } from "#capabilities/volumes/leader/operations/reconcile.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { epochMs, fleetDate } from "#lib/dates.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { SimulatedBoards } from "#test/support/capabilities/backups/leader/simulated-boards.ts";
 import {
   buildStateTags,
   findLastGroupBackup,

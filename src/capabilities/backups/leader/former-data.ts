@@ -2,10 +2,10 @@
  * Finds the backups of data that a claim or path had before it was recreated or emptied, as on a reflashed board. The
  * last backup of such former data does not expire, up to a limit of `formerBackupsMax` for each claim or path. Pure.
  */
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { parseTime } from "../../../api/meta/time.ts";
-import { isAtLeast, parsePosition } from "../../volumes/contract/position.ts";
-import { startedEmptyAnnotation } from "../../volumes/contract/volume-names.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { isAtLeast, parsePosition } from "#capabilities/volumes/contract/position.ts";
+import { startedEmptyAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { type Backup, findSavedClaim } from "../contract/backup-catalogue.ts";
 
 /** Limits the backups kept for former data. Otherwise, recreating a claim daily would keep every backup. */

@@ -1,9 +1,9 @@
 /** Saves the groups of one run, and collects what the backup's tags and the schedule's status say about them. */
 
-import type { Node } from "../../../api/kinds/node.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import type { ObjectCache } from "../../../client/object-cache.ts";
-import { copyEmptyAnnotation } from "../../volumes/contract/copy-settings.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { copyEmptyAnnotation } from "#capabilities/volumes/contract/copy-settings.ts";
+import type { ObjectCache } from "#client/object-cache.ts";
 import {
   type Backup,
   type BackupOwner,

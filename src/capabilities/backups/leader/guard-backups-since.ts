@@ -1,7 +1,7 @@
 /** Only users who may read all backups can give a namespace access to earlier ones, or to another fleet's. */
-import { ApiError } from "../../../api/api-error.ts";
-import { isNamespace } from "../../../api/kinds/kind-guards.ts";
-import { forKind } from "../../../apiserver/admission/admission.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isNamespace } from "#api/kinds/kind-guards.ts";
+import { forKind } from "#apiserver/admission/admission.ts";
 import { backupObjectsPath } from "../contract/backup-catalogue.ts";
 import { backupsOfFleetAnnotation, backupsSinceAnnotation } from "../contract/backups-since.ts";
 

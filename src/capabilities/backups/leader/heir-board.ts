@@ -1,10 +1,10 @@
 /** What the board of a restored fleet's voter inherits from the lost board that it replaces. Pure. */
-import { isSystemLabel } from "../../../api/board-labels.ts";
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { isWithin } from "../../../lib/is-within.ts";
-import type { BoardPath } from "../../volumes/contract/host-paths.ts";
-import { volumeDisksAnnotation } from "../../volumes/contract/volume-names.ts";
+import { isSystemLabel } from "#api/board-labels.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { BoardPath } from "#capabilities/volumes/contract/host-paths.ts";
+import { volumeDisksAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { isWithin } from "#lib/is-within.ts";
 import { type Backup, findLastGroupBackup, findSavedClaim, type SavedClaim } from "../contract/backup-catalogue.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { findListedRoot, parsePathKey, pathKey } from "../contract/path-key.ts";

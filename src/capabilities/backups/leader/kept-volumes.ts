@@ -3,16 +3,20 @@
  * decision in that state may be outdated. Decisions that remove or replace data are not carried out again. Pure.
  */
 
-import type { HoldOwner } from "../../../api/kinds/claim-operation.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { boardsToReclaim } from "../../../api/rules/volumes/reclaiming.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel, holdAnnotation } from "../../../api/volume-names.ts";
-import { type CopyPlan, copyPlanOrder, getCopyPlan } from "../../volumes/contract/copy-plan.ts";
-import { formatReleaseCommand, mixtureHold, readHold } from "../../volumes/contract/operations/released-holds.ts";
+import type { HoldOwner } from "#api/kinds/claim-operation.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { boardsToReclaim } from "#api/rules/volumes/reclaiming.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { boardLabel, holdAnnotation } from "#api/volume-names.ts";
+import { type CopyPlan, copyPlanOrder, getCopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import {
+  formatReleaseCommand,
+  mixtureHold,
+  readHold,
+} from "#capabilities/volumes/contract/operations/released-holds.ts";
 import {
   beginWithAnnotation,
   createdAnnotation,
@@ -20,7 +24,7 @@ import {
   moveToAnnotation,
   promoteToAnnotation,
   restoreFailureAnnotation,
-} from "../../volumes/contract/volume-names.ts";
+} from "#capabilities/volumes/contract/volume-names.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import { beginSearch, type FirstSearchReason } from "../contract/data-search.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { Loose } from "../../../../test/support/apiserver/test-api.ts";
-import { readHold, searchHold } from "../../volumes/contract/operations/released-holds.ts";
+import { readHold, searchHold } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
 import { readRestoreRequest } from "../contract/restoring.ts";
 import { type NewFleet, planLostBoardRemoval } from "./lost-boards.ts";
 import { namespaceManifests } from "./namespace-objects.ts";

@@ -1,21 +1,21 @@
 /** Changes a restored state so that it fits new boards, whatever their names and their number. Pure. */
 
-import { isMirrorPod } from "../../../api/kinds/mirror-pod.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import { getCopyPlan } from "../../volumes/contract/copy-plan.ts";
-import type { BoardPath } from "../../volumes/contract/host-paths.ts";
-import { formatPosition } from "../../volumes/contract/position.ts";
+import { isMirrorPod } from "#api/kinds/mirror-pod.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { getCopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import type { BoardPath } from "#capabilities/volumes/contract/host-paths.ts";
+import { formatPosition } from "#capabilities/volumes/contract/position.ts";
+import { objectKey } from "#client/object-cache.ts";
 import {
   type Backup,
   findLastGroupBackup,

@@ -1,12 +1,12 @@
 /** Chooses the objects of a backup that restore a namespace, as manifests that can be created. Pure. */
 
-import { isClaim, isNamespace, isPod, isService } from "../../../api/kinds/kind-guards.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { annotationsToRestore } from "../../../api/rules/applications/first-created.ts";
-import { plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
-import { applyOrderOf } from "../../../api/rules/manifests/plan-prune.ts";
-import { withRunningValues } from "../../rollouts/contract/values/running-values.ts";
+import { isClaim, isNamespace, isPod, isService } from "#api/kinds/kind-guards.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { annotationsToRestore } from "#api/rules/applications/first-created.ts";
+import { plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import { applyOrderOf } from "#api/rules/manifests/plan-prune.ts";
+import { withRunningValues } from "#capabilities/rollouts/contract/values/running-values.ts";
 import { backupsSinceAnnotation, oldestAllowedMs } from "../contract/backups-since.ts";
 import { isRestorable } from "../contract/restorable-objects.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";

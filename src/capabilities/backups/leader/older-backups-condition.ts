@@ -1,8 +1,8 @@
 /** Keeps a schedule's question about another fleet's backups open until a person has answered it. Pure. */
 
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { withCondition } from "../../../api/meta/condition.ts";
-import { restoredAnnotation } from "../../volumes/contract/volume-names.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { withCondition } from "#api/meta/condition.ts";
+import { restoredAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { type BackupSchedule, olderBackupsCondition, releasedBackupsAnnotation } from "../contract/backup-schedule.ts";
 import { formatFleetRestoreCommand } from "../contract/older-backups.ts";
 import { pathRestoreReport } from "../contract/path-restore.ts";

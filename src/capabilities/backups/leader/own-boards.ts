@@ -1,8 +1,8 @@
 /** Decides which boards' own claims a run leaves out, and says so in the schedule's status. Pure. */
 
-import { isNodeReady, type Node } from "../../../api/kinds/node.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { isMetered } from "../../volumes/contract/suited-boards.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import { isMetered } from "#capabilities/volumes/contract/suited-boards.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import {
   type BackedUpBoard,

@@ -1,10 +1,10 @@
 /** Carries out the requests to restore paths (`contract/path-restore.ts`). Each is tried once. */
 
-import { type Controller, done, type Outcome } from "../../../client/controller.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { defineController, watch } from "../../../client/define-controller.ts";
-import { EventRecorder } from "../../../client/event-recorder.ts";
-import { epochMs } from "../../../lib/dates.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { epochMs } from "#lib/dates.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { pathKey } from "../contract/path-key.ts";
 import { pathRestoreOrder, pathRestoreReport, restorePathsAnnotation } from "../contract/path-restore.ts";

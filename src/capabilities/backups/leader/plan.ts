@@ -1,6 +1,6 @@
-import { findCondition } from "../../../api/meta/condition.ts";
-import { parseTime } from "../../../api/meta/time.ts";
-import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
 import {
   type BackupSchedule,
   backedUpCondition,

@@ -1,9 +1,9 @@
 /** The ports that the backup controllers need from their voter. */
 
-import type { Secret } from "../../../api/kinds/secret.ts";
-import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
-import type { ObjectCache } from "../../../client/object-cache.ts";
-import type { BoardStreams } from "../../../protocol/board-stream.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import type { ObjectCache } from "#client/object-cache.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import type { BackupOwner } from "../contract/backup-catalogue.ts";
 import type { BackupError } from "../contract/backup-jobs.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";

@@ -1,11 +1,11 @@
 /** Serves the administrator's requests to read backups. A board reads the repository. Loaded with the first request. */
 import type { z } from "zod";
-import { ApiError } from "../../../api/api-error.ts";
-import { parseBody } from "../../../api/parse-object.ts";
-import { causesText } from "../../../api/validation/cause.ts";
-import type { OperationSources } from "../../../apiserver/api-plugin.ts";
-import { objectsOfNamespace } from "../../../apiserver/operations/snapshot-objects.ts";
-import { ApiClient } from "../../../client/api-client.ts";
+import { ApiError } from "#api/api-error.ts";
+import { parseBody } from "#api/parse-object.ts";
+import { causesText } from "#api/validation/cause.ts";
+import type { OperationSources } from "#apiserver/api-plugin.ts";
+import { objectsOfNamespace } from "#apiserver/operations/snapshot-objects.ts";
+import { ApiClient } from "#client/api-client.ts";
 import {
   backupListRequestSchema,
   backupObjectsRequestSchema,

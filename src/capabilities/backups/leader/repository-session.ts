@@ -1,14 +1,14 @@
 /** A voter's access to the repository of a schedule, through jobs on boards. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { Lazy } from "../../../lib/lazy.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { Semaphore } from "../../../lib/semaphore.ts";
-import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { destinationNamespace } from "#capabilities/monitoring/contract/destination-settings.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import { type SnapshotList, shortId } from "../contract/backup-catalogue.ts";
 import { type CredentialKey, readCredentials } from "../contract/backup-credentials.ts";
 import {

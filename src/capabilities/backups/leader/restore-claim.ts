@@ -1,13 +1,13 @@
 /** Restores the data of one claim from a backup, onto the board that has its volume. */
 
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { boardLabel, holdAnnotation } from "../../../api/volume-names.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { parseObjectKey } from "../../../client/object-cache.ts";
-import { createClaimForAsideData } from "../../volumes/contract/keep-aside.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { boardLabel, holdAnnotation } from "#api/volume-names.ts";
+import { createClaimForAsideData } from "#capabilities/volumes/contract/keep-aside.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { parseObjectKey } from "#client/object-cache.ts";
 import { describeUnreadableSnapshots, findLastClaimBackup, parseBackups } from "../contract/backup-catalogue.ts";
 import { BackupError, type Meet } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";

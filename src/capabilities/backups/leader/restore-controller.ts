@@ -1,22 +1,19 @@
 /** Restores the claims that wait for a backup (`contract/restoring.ts`), and then lets their pods start. */
 
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../api/kinds/persistent-volume-claim.ts";
-import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { type Controller, done, type Outcome } from "../../../client/controller.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { defineController, watch } from "../../../client/define-controller.ts";
-import { EventRecorder } from "../../../client/event-recorder.ts";
-import { isConflict } from "../../../client/refusal.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { buildHoldPatch } from "../../volumes/contract/operations/claim-holds.ts";
-import { formatPreparingReason, readHold } from "../../volumes/contract/operations/released-holds.ts";
-import { restoredAnnotation, restoreFailureAnnotation } from "../../volumes/contract/volume-names.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { buildHoldPatch } from "#capabilities/volumes/contract/operations/claim-holds.ts";
+import { formatPreparingReason, readHold } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { restoredAnnotation, restoreFailureAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { isConflict } from "#client/refusal.ts";
+import { epochMs } from "#lib/dates.ts";
 import { findDueRequest } from "../contract/data-search.ts";
 import { type RestoreRequest, readRestoreRequest, restoreOrder } from "../contract/restoring.ts";
 import { Cancellations } from "./cancellations.ts";

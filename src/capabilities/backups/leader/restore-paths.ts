@@ -1,14 +1,14 @@
 /** Restores paths of a board from a backup, and then restarts their pods. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import { isNotFound } from "../../../client/refusal.ts";
-import { isWithin } from "../../../lib/is-within.ts";
-import { findPodsMountingPath } from "../../volumes/contract/host-paths.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { findPodsMountingPath } from "#capabilities/volumes/contract/host-paths.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { isNotFound } from "#client/refusal.ts";
+import { isWithin } from "#lib/is-within.ts";
 import { describeUnreadableSnapshots, findSavedClaim, parseBackups } from "../contract/backup-catalogue.ts";
 import { BackupError, isTooOldForGroupBackups } from "../contract/backup-jobs.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";

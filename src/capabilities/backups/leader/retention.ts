@@ -1,7 +1,7 @@
 /** Decides which snapshots a repository no longer needs. Pure. */
 
-import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { sameJson } from "#lib/same-json.ts";
 import {
   type Backup,
   type BackupOwner,

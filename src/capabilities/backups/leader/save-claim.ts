@@ -1,9 +1,9 @@
 /** Makes a board save one group of claims and paths in one pause, or returns for each member why it was not saved. */
 
-import { holdAnnotation } from "../../../api/volume-names.ts";
-import { isWithin } from "../../../lib/is-within.ts";
-import { copyEmptyAnnotation, getCopySettings } from "../../volumes/contract/copy-settings.ts";
-import { isDataBehind } from "../../volumes/contract/data-instances.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
+import { copyEmptyAnnotation, getCopySettings } from "#capabilities/volumes/contract/copy-settings.ts";
+import { isDataBehind } from "#capabilities/volumes/contract/data-instances.ts";
+import { isWithin } from "#lib/is-within.ts";
 import type { SavedClaim } from "../contract/backup-catalogue.ts";
 import {
   BackupError,

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { SharedInformers } from "../../../client/shared-informers.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { seededRandom } from "../../../lib/random.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { savedPathSlices } from "./saved-path-slices.ts";
 
 let api: TestApi;

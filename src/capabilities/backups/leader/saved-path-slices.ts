@@ -1,16 +1,16 @@
 /** Tells each board which of the paths that its pods mount are in backups. */
 
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import type { SliceExtension } from "../../../boards/slice-extension.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { isWithin } from "../../../lib/is-within.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import type { BoardPath } from "../../volumes/contract/host-paths.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import type { SliceExtension } from "#boards/slice-extension.ts";
+import type { BoardPath } from "#capabilities/volumes/contract/host-paths.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { isWithin } from "#lib/is-within.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
 import { listMountedHostPaths, runsOnEachBoard, type SavedPath, savedPathsKind } from "../contract/saved-paths.ts";
 

@@ -1,23 +1,23 @@
 /** Runs each BackupSchedule when it is due. The backup code is loaded on the first run. */
 
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { findCondition, withCondition } from "../../../api/meta/condition.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { type Controller, done, type Outcome } from "../../../client/controller.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { defineController, watch } from "../../../client/define-controller.ts";
-import { EventRecorder } from "../../../client/event-recorder.ts";
-import { cacheClaimTies } from "../../../controllers/cached-claim-ties.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
-import { joinDataUsers, type RunReader } from "../../volumes/contract/data-users.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { findCondition, withCondition } from "#api/meta/condition.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { destinationNamespace } from "#capabilities/monitoring/contract/destination-settings.ts";
+import { joinDataUsers, type RunReader } from "#capabilities/volumes/contract/data-users.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { cacheClaimTies } from "#controllers/cached-claim-ties.ts";
+import { epochMs } from "#lib/dates.ts";
+import { sameJson } from "#lib/same-json.ts";
 import {
   type BackupSchedule,
   backedUpCondition,

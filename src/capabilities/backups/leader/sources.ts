@@ -1,17 +1,17 @@
 /** Groups a schedule's claims and paths. Those of one application are saved at the same moment. Pure. */
 
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { claimsOfPod } from "../../../api/pod-claims.ts";
-import type { ClaimTies } from "../../../api/rules/applications/claim-ties.ts";
-import { listWrittenData } from "../../../api/rules/one-writer.ts";
-import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import { type ClaimName, splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
-import { type BoardPath, findManualVolumePaths, writableHostPaths } from "../../volumes/contract/host-paths.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import type { ClaimTies } from "#api/rules/applications/claim-ties.ts";
+import { listWrittenData } from "#api/rules/one-writer.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { type ClaimName, splitIntoClaimGroups } from "#capabilities/volumes/contract/claim-groups.ts";
+import { type BoardPath, findManualVolumePaths, writableHostPaths } from "#capabilities/volumes/contract/host-paths.ts";
+import { objectKey } from "#client/object-cache.ts";
 import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
 import { isPathSelected, isSelectedForBackup } from "../contract/claim-backup.ts";
 import { findListedRoot, pathKey } from "../contract/path-key.ts";

@@ -2,13 +2,13 @@
 
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { makeDirectory } from "../../../agent/volumes/make-path.ts";
-import { pathExists } from "../../../agent/volumes/path-exists.ts";
-import { withDiskRemedy } from "../../../lib/disk-faults.ts";
-import { isWithin } from "../../../lib/is-within.ts";
-import { Semaphore } from "../../../lib/semaphore.ts";
-import { writableHostPath } from "../../volumes/contract/host-paths.ts";
-import { type DataToPause, NoSpaceError, type VolumeAccess } from "../../volumes/contract/volume-access.ts";
+import { makeDirectory } from "#agent/volumes/make-path.ts";
+import { pathExists } from "#agent/volumes/path-exists.ts";
+import { writableHostPath } from "#capabilities/volumes/contract/host-paths.ts";
+import { type DataToPause, NoSpaceError, type VolumeAccess } from "#capabilities/volumes/contract/volume-access.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import { isWithin } from "#lib/is-within.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import { BackupError, type GroupMember, type JobOf, type JobResult, type Meet } from "../contract/backup-jobs.ts";
 import { readPositionText, requireVolumeDirectory } from "./backup-volumes.ts";
 import { inspectPath, removeStagingDirectory, replacePath, stagingDirectory } from "./restic/board-paths.ts";

@@ -4,13 +4,18 @@ import { mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { ageTrash } from "../../../../test/support/capabilities/volumes/board/age-trash.ts";
-import { VolumeBench, volumeName } from "../../../../test/support/capabilities/volumes/board/volume-bench.ts";
-import type { Position } from "../../../api/kinds/data-position.ts";
-import { removeTree } from "../../../platform/host/volumes/remove-tree.ts";
-import { oldDataName } from "../../volumes/contract/copy-plan.ts";
-import { beginLineage, comparePositions, formatPosition, stepPosition } from "../../volumes/contract/position.ts";
-import type { VolumeAccess } from "../../volumes/contract/volume-access.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import { oldDataName } from "#capabilities/volumes/contract/copy-plan.ts";
+import {
+  beginLineage,
+  comparePositions,
+  formatPosition,
+  stepPosition,
+} from "#capabilities/volumes/contract/position.ts";
+import type { VolumeAccess } from "#capabilities/volumes/contract/volume-access.ts";
+import { removeTree } from "#platform/host/volumes/remove-tree.ts";
+import { ageTrash } from "#test/support/capabilities/volumes/board/age-trash.ts";
+import { VolumeBench, volumeName } from "#test/support/capabilities/volumes/board/volume-bench.ts";
 import { BackupError, type JobResult, type Repository } from "../contract/backup-jobs.ts";
 import { saveGroup } from "./backup-groups.ts";
 import { restoreClaim, saveClaim } from "./backup-volumes.ts";

@@ -2,13 +2,13 @@
 
 import { dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
-import { listDirectory, pathExists } from "../../../agent/volumes/path-exists.ts";
-import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
-import { oldDataName } from "../../volumes/contract/copy-plan.ts";
-import { incomingPrefix } from "../../volumes/contract/directory-names.ts";
-import { formatPosition, isAhead, parsePosition } from "../../volumes/contract/position.ts";
-import { NoSpaceError, type VolumeAccess, type VolumePlace } from "../../volumes/contract/volume-access.ts";
+import { makeDirectory, siblingPath } from "#agent/volumes/make-path.ts";
+import { listDirectory, pathExists } from "#agent/volumes/path-exists.ts";
+import { oldDataName } from "#capabilities/volumes/contract/copy-plan.ts";
+import { incomingPrefix } from "#capabilities/volumes/contract/directory-names.ts";
+import { formatPosition, isAhead, parsePosition } from "#capabilities/volumes/contract/position.ts";
+import { NoSpaceError, type VolumeAccess, type VolumePlace } from "#capabilities/volumes/contract/volume-access.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
 import { BackupError, type JobOf, type JobResult, type Meet } from "../contract/backup-jobs.ts";
 import { fetchVolume } from "./restic/fetch-volume.ts";
 import type { Restic } from "./restic/restic.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { Leader } from "../../../platform/board/leader.ts";
-import { createFleetAuthority } from "../../../platform/pki/fleet-authority.ts";
+import type { Leader } from "#platform/board/leader.ts";
+import { createFleetAuthority } from "#platform/pki/fleet-authority.ts";
 import { backupPorts } from "./backups-leader.ts";
 
 function authorityWith(cas: Pick<Leader, "caPem" | "foundingCaPem">): string {

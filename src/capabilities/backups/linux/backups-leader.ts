@@ -1,14 +1,14 @@
 /** Gives the controllers of backups the boards' streams, the fleet's time and its state. */
 
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { writeSnapshot } from "../../../apiserver/operations/write-snapshot.ts";
-import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
-import type { Leader } from "../../../platform/board/leader.ts";
-import { sendInChunks } from "../../../platform/host/large-files.ts";
-import { bramble } from "../../../platform/host/release.ts";
-import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
-import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
-import type { RunReader } from "../../volumes/contract/data-users.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { writeSnapshot } from "#apiserver/operations/write-snapshot.ts";
+import type { RunReader } from "#capabilities/volumes/contract/data-users.ts";
+import type { ControllerExtension } from "#controllers/controller-extension.ts";
+import type { Leader } from "#platform/board/leader.ts";
+import { sendInChunks } from "#platform/host/large-files.ts";
+import { bramble } from "#platform/host/release.ts";
+import { certificateSha256 } from "#platform/pki/fingerprint.ts";
+import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
 import { toAuthorityId } from "../contract/backup-catalogue.ts";
 import { backupScheduling } from "../contract/data-search.ts";
 import { pathRestoreController } from "../leader/path-restore-controller.ts";

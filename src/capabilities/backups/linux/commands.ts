@@ -1,6 +1,6 @@
-import type { CommandSet } from "../../../cli/command-set.ts";
-import type { ApplicationCommands } from "../../../cli/objects/application-words.ts";
-import type { RestoringBoard } from "../../../platform/host/state-source.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import type { ApplicationCommands } from "#cli/objects/application-words.ts";
+import type { RestoringBoard } from "#platform/host/state-source.ts";
 import type { BackupActions } from "../cli/backup-actions.ts";
 import { addBackupCommands } from "../cli/backup-commands.ts";
 

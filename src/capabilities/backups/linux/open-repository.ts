@@ -1,8 +1,8 @@
 /** Opens a repository of backups on this machine, without a fleet. */
 
 import * as fs from "node:fs";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { readUserFile } from "../../../lib/read-user-file.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { readUserFile } from "#lib/read-user-file.ts";
 import type { RepositoryOptions } from "../cli/backup-actions.ts";
 import { type BackupList, parseBackups } from "../contract/backup-catalogue.ts";
 import { type CredentialKey, readCredentials } from "../contract/backup-credentials.ts";

@@ -4,14 +4,14 @@
  */
 
 import { join } from "node:path";
-import { defaultPorts } from "../../../api/services/kept-ports.ts";
-import type { BoardPorts } from "../../../cli/cli-actions.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { isWithin } from "../../../lib/is-within.ts";
-import { resetKeepingData } from "../../../lib/reset-advice.ts";
-import type { BoardIdentity } from "../../../platform/host/board-identity.ts";
-import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
-import type { BoardFleets, PresentFleet, RestoringBoard } from "../../../platform/host/state-source.ts";
+import { defaultPorts } from "#api/services/kept-ports.ts";
+import type { BoardPorts } from "#cli/cli-actions.ts";
+import { UsageError } from "#lib/errors.ts";
+import { isWithin } from "#lib/is-within.ts";
+import { resetKeepingData } from "#lib/reset-advice.ts";
+import type { BoardIdentity } from "#platform/host/board-identity.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import type { BoardFleets, PresentFleet, RestoringBoard } from "#platform/host/state-source.ts";
 import type { BackupRestoreOptions, FleetRestoreDialogue, FleetRestoreOutcome } from "../cli/backup-actions.ts";
 import {
   type Backup,

@@ -1,10 +1,10 @@
 /** Gives a new board the saved folders of the lost board that it replaces, before any pod runs there. */
 import { chown, lstat, mkdir, readdir, statfs } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import { pathExists } from "../../../agent/volumes/path-exists.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { isWithin } from "../../../lib/is-within.ts";
+import { pathExists } from "#agent/volumes/path-exists.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { isWithin } from "#lib/is-within.ts";
 import type { FolderOutcome } from "../cli/backup-actions.ts";
 import { toBoardRepository } from "../contract/backup-jobs.ts";
 import type { SavedFolder } from "../leader/heir-board.ts";

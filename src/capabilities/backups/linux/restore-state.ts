@@ -1,18 +1,18 @@
 /** Creates a fleet from the state in a backup. Each claim gets its data when its first pod has a board. */
 
 import { randomUUID } from "node:crypto";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import type { EncryptionKey } from "../../../apiserver/encryption/keyring.ts";
-import { openStoredSecrets } from "../../../apiserver/encryption/stored-secrets.ts";
-import { readSuccession } from "../../../apiserver/joining/stored-succession.ts";
-import { objectKey } from "../../../apiserver/storage/object-key.ts";
-import { assert } from "../../../lib/assert.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import type { RestoreFleet } from "../../../platform/host/state-source.ts";
-import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
-import { latestRekey } from "../../../protocol/rekey-exchange.ts";
-import type { Mutation, StoreReader } from "../../../store/types.ts";
-import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { EncryptionKey } from "#apiserver/encryption/keyring.ts";
+import { openStoredSecrets } from "#apiserver/encryption/stored-secrets.ts";
+import { readSuccession } from "#apiserver/joining/stored-succession.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import { destinationNamespace } from "#capabilities/monitoring/contract/destination-settings.ts";
+import { assert } from "#lib/assert.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { RestoreFleet } from "#platform/host/state-source.ts";
+import { certificateSha256 } from "#platform/pki/fingerprint.ts";
+import { latestRekey } from "#protocol/rekey-exchange.ts";
+import type { Mutation, StoreReader } from "#store/types.ts";
 import type { BackupRestoreOptions, FleetFromBackup } from "../cli/backup-actions.ts";
 import {
   type Backup,

@@ -1,8 +1,12 @@
 import { expect, it } from "vitest";
-import { TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { nodeSchema } from "../../../api/kinds/node.ts";
-import { decodeObject } from "../../../apiserver/storage/object-codec.ts";
-import { beginWithAnnotation, discardAnnotation, emptyStartPrefix } from "../../volumes/contract/volume-names.ts";
+import { nodeSchema } from "#api/kinds/node.ts";
+import { decodeObject } from "#apiserver/storage/object-codec.ts";
+import {
+  beginWithAnnotation,
+  discardAnnotation,
+  emptyStartPrefix,
+} from "#capabilities/volumes/contract/volume-names.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 import { planRestoreChanges, putMutation } from "./restored-objects.ts";
 
 it("marks the volumes of a restored snapshot as created, and calls an old order to start empty off", async () => {

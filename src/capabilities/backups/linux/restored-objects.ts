@@ -1,16 +1,16 @@
 /** Reads and changes the objects of a state that is being restored, before any voter runs. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { kubernetesKindsWith } from "../../../api/resources.ts";
-import { decodeObject, encodeObject } from "../../../apiserver/storage/object-codec.ts";
-import { collectionPrefix, objectKey } from "../../../apiserver/storage/object-key.ts";
-import { assert } from "../../../lib/assert.ts";
-import type { Mutation, StoreReader } from "../../../store/types.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { kubernetesKindsWith } from "#api/resources.ts";
+import { decodeObject, encodeObject } from "#apiserver/storage/object-codec.ts";
+import { collectionPrefix, objectKey } from "#apiserver/storage/object-key.ts";
+import { assert } from "#lib/assert.ts";
+import type { Mutation, StoreReader } from "#store/types.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { adjustKeptNodes, adjustKeptVolumesAndClaims, withoutPathRestore } from "../leader/kept-volumes.ts";
 import { type FleetChanges, type NewFleet, planLostBoardRemoval, type RestoredObjects } from "../leader/lost-boards.ts";

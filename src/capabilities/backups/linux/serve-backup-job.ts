@@ -1,13 +1,13 @@
 /** Carries out a voter's job for a backup on this board (`contract/backup-jobs.ts`). */
 
-import { unreachable } from "../../../lib/assert.ts";
-import { withDiskRemedy } from "../../../lib/disk-faults.ts";
-import { gatewayOf } from "../../../network/render/links.ts";
-import type { BoardPartContext } from "../../../platform/board/board-part.ts";
-import { readLargeFile, withFreedBuffers } from "../../../platform/host/large-files.ts";
-import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
-import type { BoardStream } from "../../../protocol/board-stream.ts";
-import type { VolumeAccess } from "../../volumes/contract/volume-access.ts";
+import type { VolumeAccess } from "#capabilities/volumes/contract/volume-access.ts";
+import { unreachable } from "#lib/assert.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import { gatewayOf } from "#network/render/links.ts";
+import type { BoardPartContext } from "#platform/board/board-part.ts";
+import { readLargeFile, withFreedBuffers } from "#platform/host/large-files.ts";
+import { certificateSha256 } from "#platform/pki/fingerprint.ts";
+import type { BoardStream } from "#protocol/board-stream.ts";
 import { describeUnreadableSnapshots } from "../contract/backup-catalogue.ts";
 import {
   BackupError,

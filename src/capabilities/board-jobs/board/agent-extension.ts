@@ -1,10 +1,10 @@
 /** Adds the runs of BoardJobs to the agent's pods. Their code is loaded only if the slice has a job. */
 
-import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import { StepError } from "../../../agent/pod/step-error.ts";
-import { isRunPod } from "../../../agent/slice/run-pods.ts";
-import { Lazy } from "../../../lib/lazy.ts";
-import type { BoardJobSummary } from "../../../protocol/board-job-summary.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import { StepError } from "#agent/pod/step-error.ts";
+import { isRunPod } from "#agent/slice/run-pods.ts";
+import { Lazy } from "#lib/lazy.ts";
+import type { BoardJobSummary } from "#protocol/board-job-summary.ts";
 import type { BoardJobs, BoardJobsOptions } from "./board-jobs.ts";
 
 export interface BoardJobsExtension extends AgentExtension {

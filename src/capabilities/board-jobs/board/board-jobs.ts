@@ -1,12 +1,12 @@
 /** Runs the BoardJobs of the board's slice, and keeps the reports about them. */
 
-import type { ExtensionHost } from "../../../agent/extension.ts";
-import type { SliceView } from "../../../agent/slice/slice-view.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
-import type { BoardJobSummary } from "../../../protocol/board-job-summary.ts";
-import { sliceKey } from "../../../protocol/board-link.ts";
-import type { RunHolds } from "../../volumes/contract/run-holds.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
+import type { RunHolds } from "#capabilities/volumes/contract/run-holds.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
+import type { BoardJobSummary } from "#protocol/board-job-summary.ts";
+import { sliceKey } from "#protocol/board-link.ts";
 import { type SliceOrder, sliceOrderKind, sliceOrderSchema } from "../contract/slice-order.ts";
 import { type BoardTime, JobRunner, nameJob, type RunnerContext } from "./job-runner.ts";
 import { succeedRecord } from "./record.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { viewSlice } from "../../../agent/slice/slice-view.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
-import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
+import { viewSlice } from "#agent/slice/slice-view.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
 import { findDataObstacle } from "./find-data-obstacle.ts";
 
 const claimRef = { namespace: "shop", name: "data.b1" };

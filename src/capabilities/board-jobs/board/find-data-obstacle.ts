@@ -1,13 +1,13 @@
 /** Decides from the slice whether a run may use its claims. Pure. */
-import type { SliceView } from "../../../agent/slice/slice-view.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { claimsOfPod } from "../../../api/pod-claims.ts";
-import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { holdAnnotation } from "../../../api/volume-names.ts";
-import { mountsData } from "../../volumes/contract/mounted-data.ts";
-import type { RunHold } from "../../volumes/contract/run-holds.ts";
-import { hadDirectory } from "../../volumes/contract/volume-creation.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
+import { mountsData } from "#capabilities/volumes/contract/mounted-data.ts";
+import type { RunHold } from "#capabilities/volumes/contract/run-holds.ts";
+import { hadDirectory } from "#capabilities/volumes/contract/volume-creation.ts";
 
 /** `pod` is bound to this board. The slice has all of the board's own claims, also those that the pod does not name. */
 export function findDataObstacle(pod: Pod, slice: SliceView): RunHold | undefined {

@@ -1,9 +1,9 @@
 /** Fetches the images of one version of a BoardJob before its runs, and names them to the disk's clean-up. */
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import { ImagePrefetch } from "../../../agent/pod/image-prefetch.ts";
-import { namesOfBuilds } from "../../../agent/pod/pod-image.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { ImagePrefetch } from "#agent/pod/image-prefetch.ts";
+import { namesOfBuilds } from "#agent/pod/pod-image.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { imageUsesOf } from "#api/rules/images/pod-images.ts";
 
 export interface Lack {
   readonly message: string;

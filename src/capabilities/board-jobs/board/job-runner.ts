@@ -1,18 +1,18 @@
 /** Carries out the plans for one BoardJob: gives the agent a pod for each run, and notes how it has ended. */
 
-import { planAdmission } from "../../../agent/admission/plan.ts";
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import { EventRecorder } from "../../../agent/events/event-recorder.ts";
-import type { ExtensionHost } from "../../../agent/extension.ts";
-import { StepError } from "../../../agent/pod/step-error.ts";
-import { parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
-import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import type { PodStatus } from "../../../api/kinds/pod-status.ts";
-import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { RunHold, RunHolds } from "../../volumes/contract/run-holds.ts";
+import { planAdmission } from "#agent/admission/plan.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { EventRecorder } from "#agent/events/event-recorder.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import { StepError } from "#agent/pod/step-error.ts";
+import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
+import { type Pod, podSchema } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import type { RunHold, RunHolds } from "#capabilities/volumes/contract/run-holds.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { JobReport } from "../contract/run.ts";
 import { modelPodName, type SliceOrder } from "../contract/slice-order.ts";
 import { findDataObstacle } from "./find-data-obstacle.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
-import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { assert } from "../../../lib/assert.ts";
+import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { assert } from "#lib/assert.ts";
 import { findLatestTime, localTimes } from "./local-times.ts";
 
 function inBerlin(text: string) {

@@ -2,9 +2,9 @@
  * The times of a schedule in a zone. A time of the day comes once on each day: at the change if summer time skips it, and
  * only the first time if the end of summer time repeats it. A schedule for every hour simply follows the clock. Pure.
  */
-import type { CronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
-import { nextRunTime } from "../../../api/rules/cron-job/schedule-times.ts";
-import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import type { CronSchedule } from "#api/kinds/batch/cron-schedule.ts";
+import { nextRunTime } from "#api/rules/cron-job/schedule-times.ts";
+import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
 
 /** Returns the first scheduled time after `afterMs`; infinity if there is none. */
 export type NextTime = (afterMs: number) => number;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type CronSchedule, parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
-import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { type CronSchedule, parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import type { SliceOrder } from "../contract/slice-order.ts";
 import { localTimes } from "./local-times.ts";
 import { type Plan, planJob } from "./plan.ts";

@@ -3,8 +3,8 @@
  * docs/design/board-jobs.md has the rules for clocks.
  */
 
-import { parseTime } from "../../../api/meta/time.ts";
-import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import type { SliceOrder } from "../contract/slice-order.ts";
 import { findLatestTime, type NextTime } from "./local-times.ts";
 import { addMisses, addRun, findRunning, type JobRecord, type Reading, type Span } from "./record.ts";

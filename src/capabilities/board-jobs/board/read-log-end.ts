@@ -1,8 +1,8 @@
 /** Reads the end of a pod's output from the engine. */
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import { label, observePod } from "../../../agent/pod/observed-pod.ts";
-import { endsWithin } from "../../../lib/clock.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { label, observePod } from "#agent/pod/observed-pod.ts";
+import { endsWithin } from "#lib/clock.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 
 const readMsMax = 15_000;
 const linesMax = 100;

@@ -1,7 +1,7 @@
 /** What a board keeps on its disk about one BoardJob, and how runs enter it. Pure. */
 import { z } from "zod";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { jobReportSchema, messageLengthMax, type Run } from "../contract/run.ts";
 
 /** One reading of both clocks. Monotonic times can be compared only within one `process`. */

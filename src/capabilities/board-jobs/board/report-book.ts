@@ -1,5 +1,5 @@
 /** The board's reports about its BoardJobs, and when each part of them has last changed. Pure. */
-import { sameJson } from "../../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { HandedReports } from "../contract/handed-reports.ts";
 import type { JobReport, Run } from "../contract/run.ts";
 

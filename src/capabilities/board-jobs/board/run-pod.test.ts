@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { makePod } from "../../../../test/support/client/objects.ts";
-import { podStatusSchema } from "../../../api/kinds/pod-status.ts";
+import { podStatusSchema } from "#api/kinds/pod-status.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { readRunEnd } from "./run-pod.ts";
 
 it.each([

@@ -1,9 +1,9 @@
 /** The pod of a run: how it is made, what it needs, and what its status says about the run. Pure. */
-import { runUidPrefix } from "../../../agent/slice/run-pods.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { isDisrupted } from "../../../api/kinds/pod-disruption.ts";
-import type { PodStatus } from "../../../api/kinds/pod-status.ts";
-import { formatTime } from "../../../api/meta/time.ts";
+import { runUidPrefix } from "#agent/slice/run-pods.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isDisrupted } from "#api/kinds/pod-disruption.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { formatTime } from "#api/meta/time.ts";
 import type { Run } from "../contract/run.ts";
 import type { RunEnd } from "./record.ts";
 

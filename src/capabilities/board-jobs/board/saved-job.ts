@@ -1,7 +1,7 @@
 /** The form in which a board stores a BoardJob's record beside its slice. */
 import { z } from "zod";
-import { podSchema } from "../../../api/kinds/pod.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { emptyRecord, recordSchema } from "./record.ts";
 
 const savedKind = "BoardJobRecord";

@@ -1,5 +1,5 @@
 /** Describes a BoardJob of this board for `bramble status` on its site. Pure. */
-import type { BoardJobSummary } from "../../../protocol/board-job-summary.ts";
+import type { BoardJobSummary } from "#protocol/board-job-summary.ts";
 import type { JobReport } from "../contract/run.ts";
 import { formatOutcome, timeOfRunMs } from "../contract/run-words.ts";
 import type { SliceOrder } from "../contract/slice-order.ts";

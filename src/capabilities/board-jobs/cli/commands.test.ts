@@ -1,6 +1,7 @@
 /** The commands for BoardJobs, against an API server in this process. The test speaks for the leader and the boards. */
 import { beforeEach, describe, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import {
   hostileLine,
   isSampleOnline,
@@ -11,9 +12,8 @@ import {
   sampleJobStatus,
   sampleReports,
   sixOClockMs,
-} from "../../../../test/support/capabilities/board-jobs/sample-results.ts";
-import { brambleCommand, connectionTo, type Trial } from "../../../../test/support/cli/bramble-command.ts";
-import type { ApiTransport } from "../../../api/exchange.ts";
+} from "#test/support/capabilities/board-jobs/sample-results.ts";
+import { brambleCommand, connectionTo, type Trial } from "#test/support/cli/bramble-command.ts";
 import type { BoardJobStatus } from "../contract/board-job-status.ts";
 import type { JobReport } from "../contract/run.ts";
 import { buildRunTable } from "../contract/run-table.ts";

@@ -1,9 +1,9 @@
 /** Registers `bramble create boardjob`, and gives the other commands for objects their BoardJobs. */
 import { Option } from "commander";
-import { addBoardChoiceOptions } from "../../../cli/board-choice.ts";
-import type { KindCommands } from "../../../cli/objects/kind-commands.ts";
-import { collectValues } from "../../../cli/objects/object-values.ts";
-import { durationParser } from "../../../cli/option-values.ts";
+import { addBoardChoiceOptions } from "#cli/board-choice.ts";
+import type { KindCommands } from "#cli/objects/kind-commands.ts";
+import { collectValues } from "#cli/objects/object-values.ts";
+import { durationParser } from "#cli/option-values.ts";
 import type { BoardJobFlags } from "./draft-board-job.ts";
 
 export const boardJobCommands: KindCommands = {

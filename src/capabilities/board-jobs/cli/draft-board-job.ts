@@ -1,14 +1,14 @@
 /** `bramble create boardjob`: reads the options, and checks the chosen boards. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { matchesRequirements } from "../../../api/selectors/label-selector.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import { type BoardChoice, requireBoards } from "../../../cli/board-choice.ts";
-import type { CreateFlags, Draft } from "../../../cli/objects/create/create-object.ts";
-import type { Open } from "../../../cli/objects/object-options.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { matchesRequirements } from "#api/selectors/label-selector.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { type BoardChoice, requireBoards } from "#cli/board-choice.ts";
+import type { CreateFlags, Draft } from "#cli/objects/create/create-object.ts";
+import type { Open } from "#cli/objects/object-options.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findScheduleFault } from "../contract/board-job-spec.ts";
 import { buildBoardJob } from "../contract/build-board-job.ts";
 import { type JobMount, parseJobMount } from "../contract/parse-job-mount.ts";

@@ -1,9 +1,9 @@
 /** `bramble rollout status boardjob/NAME`: waits until every reachable board has run the job, or has its schedule. */
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { type BoardJob, boardJobResource, summarizeBoards } from "../contract/board-job.ts";
 import { type BoardState, listBoardsIn } from "../contract/board-job-status.ts";
 import { readRunTable } from "./read-run-table.ts";

@@ -1,11 +1,11 @@
 /** `bramble logs boardjob/NAME`: the ends of the logs that the boards have handed in. */
-import { formatTime } from "../../../api/meta/time.ts";
-import type { HistoryFlags } from "../../../cli/objects/log-history.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { poll } from "../../../lib/poll.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { HistoryFlags } from "#cli/objects/log-history.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { poll } from "#lib/poll.ts";
 import type { Run } from "../contract/run.ts";
 import type { RunRow } from "../contract/run-table.ts";
 import { formatOutcome, formatRunTime, isRunUnknown, listLogLines, timeOfRunMs } from "../contract/run-words.ts";

@@ -1,4 +1,4 @@
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { type RunTable, runTablePath, runTableSchema } from "../contract/run-table.ts";
 
 /** Reads a job's runs, by default with their logs and in the session's namespace. Throws `ApiError`. */

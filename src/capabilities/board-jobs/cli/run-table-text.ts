@@ -1,8 +1,8 @@
 /** The table of a BoardJob's runs as text. */
-import { shortDuration } from "../../../api/printing.ts";
-import { textTable } from "../../../cli/output.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { shortDuration } from "#api/printing.ts";
+import { textTable } from "#cli/output.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { Run } from "../contract/run.ts";
 import type { RunRow } from "../contract/run-table.ts";
 import {

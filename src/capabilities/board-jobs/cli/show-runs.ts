@@ -1,14 +1,14 @@
 /** `bramble get runs` and `bramble describe boardjob`: the results of BoardJobs. */
-import { ApiError } from "../../../api/api-error.ts";
-import { apiPath } from "../../../api/api-path.ts";
-import { parsePlainList } from "../../../api/requests/plain-objects.ts";
-import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
-import { describeObject } from "../../../cli/objects/describe-command.ts";
-import type { GetFlags } from "../../../cli/objects/get-command.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
+import { ApiError } from "#api/api-error.ts";
+import { apiPath } from "#api/api-path.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
+import { describeObject } from "#cli/objects/describe-command.ts";
+import type { GetFlags } from "#cli/objects/get-command.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import { boardJobResource, summarizeBoards } from "../contract/board-job.ts";
 import type { RunTable } from "../contract/run-table.ts";
 import { readRunTable } from "./read-run-table.ts";

@@ -1,16 +1,16 @@
 /** The spec of a BoardJob, with its defaults and its validation. */
 import type { z } from "zod";
-import { parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
-import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
-import { podTemplateSpecSchema } from "../../../api/kinds/pod-template.ts";
-import { validateTemplate } from "../../../api/kinds/validate-selected-template.ts";
-import { labelSelectorSchema } from "../../../api/meta/label-selector.ts";
-import { choiceText, define, definitionPrefix, flag, int32, text } from "../../../api/meta/schema.ts";
-import { nextRunTime } from "../../../api/rules/cron-job/schedule-times.ts";
-import { isTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
-import { validateChoice, validateEach } from "../../../api/validation/checks.ts";
-import { validateLabelSelector } from "../../../api/validation/label-selector.ts";
+import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
+import { validateTemplate } from "#api/kinds/validate-selected-template.ts";
+import { labelSelectorSchema } from "#api/meta/label-selector.ts";
+import { choiceText, define, definitionPrefix, flag, int32, text } from "#api/meta/schema.ts";
+import { nextRunTime } from "#api/rules/cron-job/schedule-times.ts";
+import { isTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { type Cause, forbidden, invalid, required } from "#api/validation/cause.ts";
+import { validateChoice, validateEach } from "#api/validation/checks.ts";
+import { validateLabelSelector } from "#api/validation/label-selector.ts";
 
 const daySeconds = 24 * 3_600;
 export const defaultRunSeconds = 3_600;

@@ -1,7 +1,7 @@
 /** The status of a BoardJob: the leader's order to the boards, and the boards by their states. */
 import { z } from "zod";
-import { podTemplateSpecSchema } from "../../../api/kinds/pod-template.ts";
-import { conditionSchema } from "../../../api/meta/condition.ts";
+import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
+import { conditionSchema } from "#api/meta/condition.ts";
 import {
   annotate,
   define,
@@ -12,7 +12,7 @@ import {
   int64Value,
   requiredText,
   text,
-} from "../../../api/meta/schema.ts";
+} from "#api/meta/schema.ts";
 
 const prefix = definitionPrefix.bramble;
 const names = z.array(z.string()).default([]);

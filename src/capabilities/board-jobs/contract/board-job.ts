@@ -1,15 +1,15 @@
 /** The kind BoardJob: a pod that each selected board runs once or on a schedule, also without a link. */
 import type { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { define, definitionPrefix } from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn, orNone } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { forbidden, invalid } from "../../../api/validation/cause.ts";
-import { dnsLabel } from "../../../api/validation/names.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
-import { rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, definitionPrefix } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn, orNone } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { forbidden, invalid } from "#api/validation/cause.ts";
+import { dnsLabel } from "#api/validation/names.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
+import { rolloutPolicyName } from "#capabilities/rollouts/contract/annotations.ts";
 import { boardJobSpecSchema, validateBoardJobSpec } from "./board-job-spec.ts";
 import {
   type BoardJobStatus,

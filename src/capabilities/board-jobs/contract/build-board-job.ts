@@ -1,9 +1,9 @@
 /** Builds the BoardJob that `bramble create boardjob` and the dashboard's form ask for. */
 
-import type { LabelRequirement } from "../../../api/selectors/label-selector.ts";
-import { toExpression, toLabelSelector } from "../../../api/selectors/to-label-selector.ts";
-import { policyAnnotation } from "../../rollouts/contract/annotations.ts";
-import { hostnameLabel } from "../../rollouts/contract/values/variant.ts";
+import type { LabelRequirement } from "#api/selectors/label-selector.ts";
+import { toExpression, toLabelSelector } from "#api/selectors/to-label-selector.ts";
+import { policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { hostnameLabel } from "#capabilities/rollouts/contract/values/variant.ts";
 import type { JobMount } from "./parse-job-mount.ts";
 
 export interface BoardJobInput {

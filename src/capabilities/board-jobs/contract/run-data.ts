@@ -1,15 +1,15 @@
 /** The data that the runs of BoardJobs use on each board, for backups, drains and the lists of what a board takes with it. */
-import { ApiError } from "../../../api/api-error.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { Volume } from "../../../api/kinds/volume.ts";
-import { list } from "../../../api/typed-requests.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import type { ClaimName } from "../../volumes/contract/claim-groups.ts";
-import type { RunReader } from "../../volumes/contract/data-users.ts";
-import { writableHostPaths } from "../../volumes/contract/host-paths.ts";
-import { nameClaimBehindPath } from "../../volumes/contract/mounted-data.ts";
-import type { OtherData } from "../../volumes/contract/volume-additions.ts";
+import { ApiError } from "#api/api-error.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { list } from "#api/typed-requests.ts";
+import type { ClaimName } from "#capabilities/volumes/contract/claim-groups.ts";
+import type { RunReader } from "#capabilities/volumes/contract/data-users.ts";
+import { writableHostPaths } from "#capabilities/volumes/contract/host-paths.ts";
+import { nameClaimBehindPath } from "#capabilities/volumes/contract/mounted-data.ts";
+import type { OtherData } from "#capabilities/volumes/contract/volume-additions.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { type BoardJob, boardJobResource } from "./board-job.ts";
 import { listOrderedBoards } from "./board-job-status.ts";
 import { modelPodOf, withOwnClaims } from "./slice-order.ts";

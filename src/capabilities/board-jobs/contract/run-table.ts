@@ -1,7 +1,7 @@
 /** The table of a BoardJob's results, as its subresource `runs` returns it. */
 
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
+import { apiPath } from "#api/api-path.ts";
 import type { BoardJob } from "./board-job.ts";
 import { boardStates } from "./board-job-status.ts";
 import { type JobReport, jobReportSchema } from "./run.ts";

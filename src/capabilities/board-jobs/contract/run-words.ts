@@ -1,6 +1,6 @@
 /** The order and the wording of the table of runs, for the command line and the dashboard. It loads no schema. */
-import { formatLocalTime } from "../../../lib/local-time.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { formatLocalTime } from "#lib/local-time.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { BoardState } from "./board-job-status.ts";
 import type { Run } from "./run.ts";
 import type { RunRow } from "./run-table.ts";

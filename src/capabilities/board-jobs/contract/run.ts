@@ -1,6 +1,6 @@
 /** One run of a BoardJob on one board, and a board's report about a job. */
 import { z } from "zod";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 
 /**
  * - `TimedOut`: it was stopped after `activeDeadlineSeconds`.

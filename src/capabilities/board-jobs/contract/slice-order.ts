@@ -1,11 +1,11 @@
 /** A BoardJob in a board's slice: the order, and a pod that is bound to no board, from which the board makes its runs' pods. */
 
 import { z } from "zod";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { withClaimsOfBoard } from "../../../api/rules/volumes/per-board-claims.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { withClaimsOfBoard } from "#api/rules/volumes/per-board-claims.ts";
+import { memoize } from "#lib/memoize.ts";
 import { type BoardJobStatus, orderSchema } from "./board-job-status.ts";
 
 export const sliceOrderKind = "BoardJob";

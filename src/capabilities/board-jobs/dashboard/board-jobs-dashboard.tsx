@@ -1,8 +1,8 @@
 /** Adds BoardJobs to the dashboard. Their code is loaded when one is first shown. */
-import { apiPath } from "../../../api/api-path.ts";
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
+import { apiPath } from "#api/api-path.ts";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
 
 const resource = "boardjobs";
 const JobsOfBoard = onDemand(() => import("./job-list.tsx").then((code) => code.JobsOfBoard));

@@ -1,10 +1,10 @@
 /** Chooses among the pages of BoardJobs by the address. */
-import { isAllowedSomewhere } from "../../../dashboard/link/is-allowed-somewhere.ts";
-import { DeployTabs } from "../../../dashboard/parts/deploy-tabs.tsx";
-import { Page } from "../../../dashboard/parts/page.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { seenNamespaces } from "../../../dashboard/store.ts";
+import { isAllowedSomewhere } from "#dashboard/link/is-allowed-somewhere.ts";
+import { DeployTabs } from "#dashboard/parts/deploy-tabs.tsx";
+import { Page } from "#dashboard/parts/page.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { seenNamespaces } from "#dashboard/store.ts";
 import { BoardRunsPage } from "./board-runs-page.tsx";
 import { JobList } from "./job-list.tsx";
 import { JobPage } from "./job-page.tsx";

@@ -1,9 +1,9 @@
 /** The runs of a BoardJob that one board keeps, with the ends of their logs. */
-import { BoardLink } from "../../../dashboard/parts/board-link.tsx";
-import { Facts, Nothing, Page } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import type { ObjectPlace } from "../../../dashboard/routes.ts";
-import { formatDuration } from "../../../lib/duration-text.ts";
+import { BoardLink } from "#dashboard/parts/board-link.tsx";
+import { Facts, Nothing, Page } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { ObjectPlace } from "#dashboard/routes.ts";
+import { formatDuration } from "#lib/duration-text.ts";
 import type { Run } from "../contract/run.ts";
 import type { RunRow } from "../contract/run-table.ts";
 import { formatRunTime, isRunUnknown, listLogLines, listRowNotes, timeOfRunMs } from "../contract/run-words.ts";

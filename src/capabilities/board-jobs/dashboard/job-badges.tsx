@@ -1,7 +1,7 @@
 /** The badges of a job's phase, a board's state and a run's outcome. */
-import { BoardCounts } from "../../../dashboard/parts/board-counts.tsx";
-import { Badge } from "../../../dashboard/parts/figures.tsx";
-import type { Tone } from "../../../dashboard/state/tone.ts";
+import { BoardCounts } from "#dashboard/parts/board-counts.tsx";
+import { Badge } from "#dashboard/parts/figures.tsx";
+import type { Tone } from "#dashboard/state/tone.ts";
 import type { BoardJobPhase, BoardJobStatus, BoardState } from "../contract/board-job-status.ts";
 import type { Outcome, Run } from "../contract/run.ts";
 import { formatOutcome } from "../contract/run-words.ts";

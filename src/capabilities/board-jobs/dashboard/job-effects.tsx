@@ -1,12 +1,12 @@
 /** The BoardJobs that boards get or lose through a change of their labels. */
-import { matchesNodeSelectorAndAffinity } from "../../../api/rules/scheduling/node-affinity.ts";
-import { type Labels, matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { findFlips, type LabelChange } from "../../../dashboard/state/label-edits.ts";
-import { seenNamespaces } from "../../../dashboard/store.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import { type Labels, matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { findFlips, type LabelChange } from "#dashboard/state/label-edits.ts";
+import { seenNamespaces } from "#dashboard/store.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { jobsRoute, listJobs } from "./job-requests.ts";
 
 /** Roles and voters of earlier releases lack the kind. */

@@ -1,10 +1,10 @@
 /** The list of all BoardJobs, and that of one board. */
-import { ColumnHeads } from "../../../dashboard/parts/column-heads.tsx";
-import { Nothing } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { sortByName } from "../../../dashboard/state/by-name.ts";
-import { seenNamespaces } from "../../../dashboard/store.ts";
+import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
+import { Nothing } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { sortByName } from "#dashboard/state/by-name.ts";
+import { seenNamespaces } from "#dashboard/store.ts";
 import type { BoardJob } from "../contract/board-job.ts";
 import { JobCounts, StateBadge } from "./job-badges.tsx";
 import { jobsRoute, listJobs } from "./job-requests.ts";

@@ -1,7 +1,7 @@
 /** Reads BoardJobs and their runs, without the kind's schemas, which are too large for the page. Requests throw `ApiError`. */
-import { apiPath } from "../../../api/api-path.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import type { ObjectPlace, Route } from "../../../dashboard/routes.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import type { ObjectPlace, Route } from "#dashboard/routes.ts";
 import type { BoardJob } from "../contract/board-job.ts";
 import type { RunRow, RunTable } from "../contract/run-table.ts";
 

@@ -1,16 +1,10 @@
 /** The form for a new BoardJob. */
-import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
-import {
-  BoardPicker,
-  CheckField,
-  ListField,
-  NamespaceField,
-  TextField,
-} from "../../../dashboard/parts/form/fields.tsx";
-import { SelectorField } from "../../../dashboard/parts/form/selector-field.tsx";
-import { type Draft, useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import { Choices } from "../../../dashboard/parts/page.tsx";
-import { hidden, seenNamespaces } from "../../../dashboard/store.ts";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { BoardPicker, CheckField, ListField, NamespaceField, TextField } from "#dashboard/parts/form/fields.tsx";
+import { SelectorField } from "#dashboard/parts/form/selector-field.tsx";
+import { type Draft, useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { Choices } from "#dashboard/parts/page.tsx";
+import { hidden, seenNamespaces } from "#dashboard/store.ts";
 import { jobsRoute, resource } from "./job-requests.ts";
 import { type JobForm, planJob } from "./plan-job.ts";
 

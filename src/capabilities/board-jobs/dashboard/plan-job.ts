@@ -1,12 +1,12 @@
 /** Turns the input of the form for a new BoardJob into its manifest. Pure. */
 
-import { parseCronSchedule } from "../../../api/kinds/batch/cron-schedule.ts";
-import { isTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import type { LabelRequirement } from "../../../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.ts";
-import { FieldError } from "../../../lib/errors.ts";
-import { splitShellWords } from "../../../lib/split-shell-words.ts";
-import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
+import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
+import { isTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import type { LabelRequirement } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
+import { FieldError } from "#lib/errors.ts";
+import { splitShellWords } from "#lib/split-shell-words.ts";
 import { buildBoardJob } from "../contract/build-board-job.ts";
 import { type JobMount, parseJobMount } from "../contract/parse-job-mount.ts";
 

@@ -1,9 +1,9 @@
 /** The table of a BoardJob's results: each board with its last run. Boards that need a person come first. */
 import { useSignal } from "@preact/signals";
-import { ColumnHeads } from "../../../dashboard/parts/column-heads.tsx";
-import { Filter, Nothing } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf, type ObjectPlace } from "../../../dashboard/routes.ts";
+import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
+import { Filter, Nothing } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf, type ObjectPlace } from "#dashboard/routes.ts";
 import type { BoardJob } from "../contract/board-job.ts";
 import type { RunRow } from "../contract/run-table.ts";
 import {

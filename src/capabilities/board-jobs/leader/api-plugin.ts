@@ -1,7 +1,7 @@
 /** The additions of this capability to the API server. */
 
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule, writeVerbs } from "#apiserver/authorization/bootstrap/rules.ts";
 import { boardJobResource } from "../contract/board-job.ts";
 import { runsSubresource } from "../contract/run-table.ts";
 import { checkJobPod, protectStatus, warnOfUnheardBoards, warnOfUnheardNamespace } from "./admission.ts";

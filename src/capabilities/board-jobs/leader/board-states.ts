@@ -1,5 +1,5 @@
 /** Decides the state of one board for a BoardJob, from its report or else from its earlier state. Pure. */
-import { parseTime } from "../../../api/meta/time.ts";
+import { parseTime } from "#api/meta/time.ts";
 import type { BoardGroup, BoardJobOrder } from "../contract/board-job-status.ts";
 import type { JobReport, Run } from "../contract/run.ts";
 

@@ -1,5 +1,5 @@
 import { beforeAll, expect, it } from "vitest";
-import { TestApi } from "../../../../test/support/apiserver/test-api.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 const cronJobs = "/apis/batch/v1/namespaces/default/cronjobs";
 let fleet: TestApi;

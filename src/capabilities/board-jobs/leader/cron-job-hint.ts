@@ -1,14 +1,14 @@
 /** Points the author of a CronJob that is bound to a site without the voters at BoardJobs. */
-import { siteLabel } from "../../../api/board-labels.ts";
-import { groupIntoSites } from "../../../api/board-sites.ts";
-import { type CronJob, cronJobResource } from "../../../api/kinds/batch/cron-job.ts";
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { matchesNodeSelectorAndAffinity } from "../../../api/rules/scheduling/node-affinity.ts";
-import { forKind } from "../../../apiserver/admission/admission.ts";
-import { readCollection } from "../../../apiserver/storage/object-store.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { siteLabel } from "#api/board-labels.ts";
+import { groupIntoSites } from "#api/board-sites.ts";
+import { type CronJob, cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import { forKind } from "#apiserver/admission/admission.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 type Placement = Pick<PodSpec, "nodeName" | "nodeSelector" | "affinity">;
 

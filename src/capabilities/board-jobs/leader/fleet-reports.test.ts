@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { silentLogger } from "../../../lib/logger.ts";
-import type { BoardStream, BoardStreams } from "../../../protocol/board-stream.ts";
+import { silentLogger } from "#lib/logger.ts";
+import type { BoardStream, BoardStreams } from "#protocol/board-stream.ts";
 import { ReportBook } from "../board/report-book.ts";
 import { type JobReport, jobReportSchema, type Run } from "../contract/run.ts";
 import { FleetReports } from "./fleet-reports.ts";

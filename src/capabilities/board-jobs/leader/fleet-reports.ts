@@ -1,10 +1,10 @@
 /** A voter's copy of the boards' reports about their BoardJobs. It is only in memory, because each board keeps its own. */
-import { queryBoard } from "../../../apiserver/streams/read-answer.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { Semaphore } from "../../../lib/semaphore.ts";
-import type { BoardStreams } from "../../../protocol/board-stream.ts";
+import { queryBoard } from "#apiserver/streams/read-answer.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import { type ChangedReport, handedReportsSchema } from "../contract/handed-reports.ts";
 import { type JobReport, reportedRunsMax } from "../contract/run.ts";
 import { type HeldReports, withoutLogs } from "../contract/run-table.ts";

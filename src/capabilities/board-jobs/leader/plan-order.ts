@@ -1,8 +1,8 @@
 /** Makes the order that a BoardJob's boards follow. Pure. */
-import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
-import { formatTime, parseTime } from "../../../api/meta/time.ts";
-import { templateHash } from "../../../api/rules/daemon-set/template-hash.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { BoardJob } from "../contract/board-job.ts";
 import { defaultRunSeconds, startingSecondsOf } from "../contract/board-job-spec.ts";
 import type { BoardJobOrder } from "../contract/board-job-status.ts";

@@ -1,23 +1,23 @@
 /** Computes the status of a BoardJob: its order, the boards that get it, and how they stand. Pure. */
-import { timeZoneAnnotation } from "../../../api/board-labels.ts";
-import { lacksFeature } from "../../../api/declared-features.ts";
-import { isNodeReady, type Node } from "../../../api/kinds/node.ts";
-import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
-import type { ResourceQuota } from "../../../api/kinds/resource-quota.ts";
-import { withCondition } from "../../../api/meta/condition.ts";
-import { formatTime, parseTime } from "../../../api/meta/time.ts";
-import { knownZoneOrUtc, type TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
-import { chargeQuota } from "../../../api/rules/quota/charge.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
-import { isWithinHours } from "../../rollouts/contract/hours.ts";
-import type { RolloutPolicy } from "../../rollouts/contract/rollout-policy.ts";
+import { timeZoneAnnotation } from "#api/board-labels.ts";
+import { lacksFeature } from "#api/declared-features.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { ResourceQuota } from "#api/kinds/resource-quota.ts";
+import { withCondition } from "#api/meta/condition.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import { knownZoneOrUtc, type TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import { chargeQuota } from "#api/rules/quota/charge.ts";
+import { rolloutPolicyName } from "#capabilities/rollouts/contract/annotations.ts";
+import { isWithinHours } from "#capabilities/rollouts/contract/hours.ts";
+import type { RolloutPolicy } from "#capabilities/rollouts/contract/rollout-policy.ts";
 import {
   planBoardStages,
   type StagedBoard,
   type StagesPlan,
-} from "../../rollouts/contract/stages/plan-board-stages.ts";
-import { readRolloutSettings } from "../../rollouts/contract/stages/terms.ts";
+} from "#capabilities/rollouts/contract/stages/plan-board-stages.ts";
+import { readRolloutSettings } from "#capabilities/rollouts/contract/stages/terms.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { type BoardJob, boardJobResource } from "../contract/board-job.ts";
 import {
   type BoardGroup,

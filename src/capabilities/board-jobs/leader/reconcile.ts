@@ -1,44 +1,44 @@
 /** Passes each BoardJob's pod through admission, and writes its status. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { lacksFeature } from "../../../api/declared-features.ts";
+import { ApiError } from "#api/api-error.ts";
+import { lacksFeature } from "#api/declared-features.ts";
 import {
   mutatingAdmissionPolicyBindingResource,
   mutatingAdmissionPolicyResource,
-} from "../../../api/kinds/admissionregistration/mutating-admission-policy.ts";
+} from "#api/kinds/admissionregistration/mutating-admission-policy.ts";
 import {
   validatingAdmissionPolicyBindingResource,
   validatingAdmissionPolicyResource,
-} from "../../../api/kinds/admissionregistration/validating-admission-policy.ts";
+} from "#api/kinds/admissionregistration/validating-admission-policy.ts";
 import {
   mutatingWebhookConfigurationResource,
   validatingWebhookConfigurationResource,
-} from "../../../api/kinds/admissionregistration/webhook-configuration.ts";
-import { limitRangeResource } from "../../../api/kinds/limit-range.ts";
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { runtimeClassResource } from "../../../api/kinds/node/runtime-class.ts";
-import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
-import { resourceQuotaResource } from "../../../api/kinds/resource-quota.ts";
-import { priorityClassResource } from "../../../api/kinds/scheduling/priority-class.ts";
-import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../../api/resource.ts";
-import { affectsPlacement } from "../../../api/rules/daemon-set/placement.ts";
-import { templateHash } from "../../../api/rules/daemon-set/template-hash.ts";
-import { replacedPodParameter } from "../../../api/rules/successor-wait.ts";
-import { causesText } from "../../../api/validation/cause.ts";
-import { done, type Outcome } from "../../../client/controller.ts";
-import { defineController, watch } from "../../../client/define-controller.ts";
-import type { Change } from "../../../client/informer.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import type { ControllerExtension, LeaderContext } from "../../../controllers/controller-extension.ts";
-import { indexByNamespace } from "../../../controllers/indexes.ts";
-import { StatusWriter } from "../../../controllers/status-writer.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { rolloutPolicyResource } from "../../rollouts/contract/rollout-policy.ts";
+} from "#api/kinds/admissionregistration/webhook-configuration.ts";
+import { limitRangeResource } from "#api/kinds/limit-range.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { runtimeClassResource } from "#api/kinds/node/runtime-class.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { resourceQuotaResource } from "#api/kinds/resource-quota.ts";
+import { priorityClassResource } from "#api/kinds/scheduling/priority-class.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { affectsPlacement } from "#api/rules/daemon-set/placement.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { replacedPodParameter } from "#api/rules/successor-wait.ts";
+import { causesText } from "#api/validation/cause.ts";
+import { rolloutPolicyResource } from "#capabilities/rollouts/contract/rollout-policy.ts";
+import { done, type Outcome } from "#client/controller.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import type { Change } from "#client/informer.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { ControllerExtension, LeaderContext } from "#controllers/controller-extension.ts";
+import { indexByNamespace } from "#controllers/indexes.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
+import { epochMs } from "#lib/dates.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type BoardJob, boardJobResource } from "../contract/board-job.ts";
 import { validateRunnable } from "../contract/board-job-spec.ts";
 import { listBoardsIn } from "../contract/board-job-status.ts";

@@ -1,13 +1,13 @@
 /** Refuses a BoardJob that names a volume which no board has, and names those that exist. */
-import { ApiError } from "../../../api/api-error.ts";
-import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { isOfKind } from "../../../api/resource.ts";
-import { perBoardVolumeOf, readPerBoardVolumes } from "../../../api/rules/volumes/per-board-claims.ts";
-import { invalid } from "../../../api/validation/cause.ts";
-import type { AdmissionContext, Submitted, ValidatingStep } from "../../../apiserver/admission/admission.ts";
-import { readCollection } from "../../../apiserver/storage/object-store.ts";
+import { ApiError } from "#api/api-error.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isOfKind } from "#api/resource.ts";
+import { perBoardVolumeOf, readPerBoardVolumes } from "#api/rules/volumes/per-board-claims.ts";
+import { invalid } from "#api/validation/cause.ts";
+import type { AdmissionContext, Submitted, ValidatingStep } from "#apiserver/admission/admission.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
 import { boardJobResource } from "../contract/board-job.ts";
 
 /** Only new names are checked, so that a job can be changed while its application is gone. */

@@ -1,8 +1,8 @@
 /** Makes the pods of runs known as peers of NetworkPolicies on other boards, from their boards' reports. */
-import { nodeResource } from "../../../api/kinds/node.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { SliceExtension } from "../../../boards/slice-extension.ts";
-import { includesAddress, parsePrefix } from "../../../lib/ipv4.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { SliceExtension } from "#boards/slice-extension.ts";
+import { includesAddress, parsePrefix } from "#lib/ipv4.ts";
 import { boardJobResource } from "../contract/board-job.ts";
 import { listOrderedBoards } from "../contract/board-job-status.ts";
 import type { HeldReports } from "../contract/run-table.ts";

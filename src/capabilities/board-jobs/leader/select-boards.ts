@@ -1,7 +1,7 @@
 /** Decides which boards a BoardJob is for. Pure. */
-import type { Node } from "../../../api/kinds/node.ts";
-import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
-import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { decidePlacement } from "#api/rules/daemon-set/placement.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
 import type { BoardJob } from "../contract/board-job.ts";
 import { listOrderedBoards } from "../contract/board-job-status.ts";
 

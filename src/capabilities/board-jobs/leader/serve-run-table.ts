@@ -1,7 +1,7 @@
 /** Serves `…/boardjobs/<name>/runs` from this voter's memory. */
-import { ApiError } from "../../../api/api-error.ts";
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import { encodeJsonLine } from "../../../protocol/json-lines.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { encodeJsonLine } from "#protocol/json-lines.ts";
 import { boardJobResource } from "../contract/board-job.ts";
 import { buildRunTable, runsSubresource, type TableSources } from "../contract/run-table.ts";
 

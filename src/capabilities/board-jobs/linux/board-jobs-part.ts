@@ -1,15 +1,10 @@
-import {
-  agentExtensionList,
-  jobSummariesFeed,
-  jobsMarkFeed,
-  streamServersList,
-} from "../../../agent/agent-services.ts";
-import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
-import { replyWithText } from "../../../agent/streams/stream-servers.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
-import { boardTimeZones } from "../../../platform/host/board-time-zones.ts";
-import { ownTimeZone } from "../../../platform/host/own-time-zone.ts";
-import { runHoldsService } from "../../volumes/contract/run-holds.ts";
+import { agentExtensionList, jobSummariesFeed, jobsMarkFeed, streamServersList } from "#agent/agent-services.ts";
+import { StreamRefusal } from "#agent/streams/stream-refusal.ts";
+import { replyWithText } from "#agent/streams/stream-servers.ts";
+import { runHoldsService } from "#capabilities/volumes/contract/run-holds.ts";
+import { definePart } from "#platform/board/board-part.ts";
+import { boardTimeZones } from "#platform/host/board-time-zones.ts";
+import { ownTimeZone } from "#platform/host/own-time-zone.ts";
 import { type BoardJobsExtension, boardJobsExtension } from "../board/agent-extension.ts";
 
 export const boardJobsPart = definePart({

@@ -1,7 +1,7 @@
 /** A board's record of its trial and of earlier outcomes. Other releases read it too, so add only optional fields. */
 import { z } from "zod";
-import { messageOf } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import { messageOf } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { returnReasons } from "../contract/board-settings-status.ts";
 import { orderIdSchema } from "../contract/order.ts";
 import { settingsSchema } from "../contract/settings.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { TrialBoard } from "../../../../test/support/capabilities/board-settings/trial-board.ts";
+import { TrialBoard } from "#test/support/capabilities/board-settings/trial-board.ts";
 import type { SettingsOrder } from "../contract/order.ts";
 import type { Settings } from "../contract/settings.ts";
 

@@ -1,8 +1,9 @@
 /** Answers the board's orders for settings, and begins a trial when one of them has its turn. */
-import { messageOf } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import type { Outcome } from "../../../lib/parts/part-loop.ts";
-import { HeldRestart } from "../../rollouts/contract/busy/held-restart.ts";
+
+import { HeldRestart } from "#capabilities/rollouts/contract/busy/held-restart.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { Outcome } from "#lib/parts/part-loop.ts";
 import type { Passwords, SettingsAnswer, SettingsOrder } from "../contract/order.ts";
 import { type BoardPorts, type NamedSetting, pairWithSetters } from "./ports.ts";
 import { RecordBook, type Trial, type TrialOutcome } from "./record.ts";

@@ -1,7 +1,8 @@
 /** Takes one change from its first write to its verdict. Each phase is on the disk before its work begins. */
-import { diskRemedy, withDiskRemedy } from "../../../lib/disk-faults.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { describeNewFault, faultKey } from "../../upgrades/contract/new-fault.ts";
+
+import { describeNewFault, faultKey } from "#capabilities/upgrades/contract/new-fault.ts";
+import { diskRemedy, withDiskRemedy } from "#lib/disk-faults.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { OrderId, Passwords, SettingsOrder } from "../contract/order.ts";
 import { listSecretNames } from "../contract/settings.ts";
 import { type BoardPorts, type NamedSetting, pairWithSetters, type Setter } from "./ports.ts";

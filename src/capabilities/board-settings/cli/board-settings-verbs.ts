@@ -1,12 +1,12 @@
 /** What the commands for objects do with a BoardSettings. */
-import { apiPath } from "../../../api/api-path.ts";
-import { mergePatch } from "../../../api/requests/plain-objects.ts";
-import { describeObject } from "../../../cli/objects/describe-command.ts";
-import type { KindVerbs } from "../../../cli/objects/kind-commands.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { apiPath } from "#api/api-path.ts";
+import { mergePatch } from "#api/requests/plain-objects.ts";
+import { describeObject } from "#cli/objects/describe-command.ts";
+import type { KindVerbs } from "#cli/objects/kind-commands.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { UsageError } from "#lib/errors.ts";
 import { anotherTryCommand, anotherTryPatch, listBoardsToRetry } from "../contract/another-try.ts";
 import { boardSettingsResource } from "../contract/board-settings.ts";
 import { summarizeBoards } from "../contract/board-settings-status.ts";

@@ -1,13 +1,13 @@
 /** The commands for BoardSettings, against an API server in this process. The test speaks for the leader. */
 import { beforeEach, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import {
   makeGroup,
   makeHaltedStatus,
   makeSettings,
   settingsPath,
-} from "../../../../test/support/capabilities/board-settings/sample-settings.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
+} from "#test/support/capabilities/board-settings/sample-settings.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import type { BoardSettingsStatus } from "../contract/board-settings-status.ts";
 
 const path = `${settingsPath}/shops`;

@@ -1,5 +1,5 @@
 /** Gives `describe` and `rollout` their BoardSettings. */
-import type { KindCommands } from "../../../cli/objects/kind-commands.ts";
+import type { KindCommands } from "#cli/objects/kind-commands.ts";
 
 export const boardSettingsCommands: KindCommands = {
   plural: "boardsettings",

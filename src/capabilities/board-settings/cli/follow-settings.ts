@@ -1,9 +1,9 @@
 /** `bramble rollout status boardsettings/NAME`: waits until every reachable board has the settings. */
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { anotherTryCommand, listBoardsToRetry } from "../contract/another-try.ts";
 import { type BoardSettings, boardSettingsResource } from "../contract/board-settings.ts";
 import {

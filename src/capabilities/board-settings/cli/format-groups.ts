@@ -1,5 +1,5 @@
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { type BoardGroup, stateWords } from "../contract/board-settings-status.ts";
 
 /** One line for each group of boards, and one for its cause. So hundreds of boards fit on a screen. */

@@ -1,6 +1,6 @@
 /** The status of a BoardSettings: the boards by their states, and how far the stages have come. */
 import { z } from "zod";
-import { conditionSchema } from "../../../api/meta/condition.ts";
+import { conditionSchema } from "#api/meta/condition.ts";
 import {
   annotate,
   define,
@@ -11,7 +11,7 @@ import {
   requiredText,
   text,
   textList,
-} from "../../../api/meta/schema.ts";
+} from "#api/meta/schema.ts";
 
 const prefix = definitionPrefix.bramble;
 const names = z.array(z.string()).default([]);

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { created, createErrors } from "../../../../test/support/api/kind-under-test.ts";
-import { sampleKey } from "../../../../test/support/capabilities/board-settings/sample-settings.ts";
+import { created, createErrors } from "#test/support/api/kind-under-test.ts";
+import { sampleKey } from "#test/support/capabilities/board-settings/sample-settings.ts";
 import { boardSettingsResource } from "./board-settings.ts";
 
 const metadata = { name: "shops" };

@@ -1,17 +1,17 @@
 /** The kind BoardSettings: settings of the boards' systems, which each board tries and undoes by itself. */
 import type { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { labelSelectorSchema } from "../../../api/meta/label-selector.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { define, definitionPrefix, int32 } from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn, orNone } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { type Cause, invalid } from "../../../api/validation/cause.ts";
-import { validateLabelSelector } from "../../../api/validation/label-selector.ts";
-import { dnsLabel } from "../../../api/validation/names.ts";
-import { validateNonnegative } from "../../../api/validation/share.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { labelSelectorSchema } from "#api/meta/label-selector.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, definitionPrefix, int32 } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn, orNone } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { type Cause, invalid } from "#api/validation/cause.ts";
+import { validateLabelSelector } from "#api/validation/label-selector.ts";
+import { dnsLabel } from "#api/validation/names.ts";
+import { validateNonnegative } from "#api/validation/share.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
 import { boardSettingsStatusSchema, summarizeBoards } from "./board-settings-status.ts";
 import { listSettings, settingsSchema, validateSettings } from "./settings.ts";
 

@@ -1,8 +1,8 @@
 /** A BoardSettings in a board's slice, and the board's answers in an annotation of its Node. */
 import { z } from "zod";
-import type { Node } from "../../../api/kinds/node.ts";
-import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { defineBoardReport } from "#api/meta/json-annotation.ts";
+import { memoize } from "#lib/memoize.ts";
 import { returnReasons } from "./board-settings-status.ts";
 import { settingsSchema } from "./settings.ts";
 

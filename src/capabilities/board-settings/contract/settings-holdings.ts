@@ -1,6 +1,6 @@
 /** The Wi-Fi passwords that a stolen board had. */
-import { ApiError } from "../../../api/api-error.ts";
-import { type HoldingFinder, secretHolding } from "../../theft/contract/holding.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type HoldingFinder, secretHolding } from "#capabilities/theft/contract/holding.ts";
 import { boardSettingsResource } from "./board-settings.ts";
 import { settingsReportOf } from "./order.ts";
 import { listSecretNames, passwordNamespace } from "./settings.ts";

@@ -1,11 +1,11 @@
 /** The settings that a fleet can give its boards, and their validation. None of them names a file. */
 import { z } from "zod";
-import { define, definitionPrefix, flag, int32, requiredText, text, textList } from "../../../api/meta/schema.ts";
-import { isTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { type Cause, duplicate, invalid, required, tooMany } from "../../../api/validation/cause.ts";
-import { validateEach, validateText, validateUnique } from "../../../api/validation/checks.ts";
-import { configKey, dnsSubdomain, type TextRule } from "../../../api/validation/names.ts";
-import { isSsid, sshKeyPattern } from "../../../lib/host-settings.ts";
+import { define, definitionPrefix, flag, int32, requiredText, text, textList } from "#api/meta/schema.ts";
+import { isTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { type Cause, duplicate, invalid, required, tooMany } from "#api/validation/cause.ts";
+import { validateEach, validateText, validateUnique } from "#api/validation/checks.ts";
+import { configKey, dnsSubdomain, type TextRule } from "#api/validation/names.ts";
+import { isSsid, sshKeyPattern } from "#lib/host-settings.ts";
 import { hasWholeKeyData } from "./ssh-key-data.ts";
 
 const prefix = definitionPrefix.bramble;

@@ -1,5 +1,5 @@
 /** Checks the data of a public SSH key. sshd ignores a key that was cut off in pasting, and says nothing. */
-import { bytesOfBase64, isBase64 } from "../../../api/meta/base64.ts";
+import { bytesOfBase64, isBase64 } from "#api/meta/base64.ts";
 
 const lengthBytes = 4;
 

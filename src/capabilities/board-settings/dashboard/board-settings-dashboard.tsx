@@ -1,6 +1,6 @@
 /** Adds BoardSettings to the dashboard. Their code is loaded when it is first needed. */
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
 
 const resource = "boardsettings";
 

@@ -1,9 +1,9 @@
 /** Chooses among the pages of BoardSettings by the address, and has their list. */
-import { notAllowed, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { ColumnHeads } from "../../../dashboard/parts/column-heads.tsx";
-import { Nothing, Page } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
+import { notAllowed, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
+import { Nothing, Page } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
 import type { BoardSettings } from "../contract/board-settings.ts";
 import { PhaseBadge, SettingsCounts } from "./settings-badges.tsx";
 import { listSettingFacts } from "./settings-facts.ts";

@@ -1,7 +1,7 @@
 /** The values of the form for a BoardSettings, and how a stored object fills them. Pure. */
-import { labelSelectorText } from "../../../api/selectors/label-selector.ts";
-import { rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
-import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
+import { labelSelectorText } from "#api/selectors/label-selector.ts";
+import { rolloutPolicyName } from "#capabilities/rollouts/contract/annotations.ts";
+import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
 import type { BoardSettings } from "../contract/board-settings.ts";
 import type { BoardConfig, PiInterfaces, UserSshKeys, WifiNetwork } from "../contract/settings.ts";
 

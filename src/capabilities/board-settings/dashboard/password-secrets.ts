@@ -2,11 +2,11 @@
  * The Secrets of the Wi-Fi passwords that are entered in the form. Each password gets a new Secret. So the page never
  * reads a stored one, and a password takes effect together with the rest of the form.
  */
-import { apiPath } from "../../../api/api-path.ts";
-import { parsePlainList } from "../../../api/requests/plain-objects.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { errorMessage, showNotice } from "../../../dashboard/parts/actions.tsx";
+import { apiPath } from "#api/api-path.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { errorMessage, showNotice } from "#dashboard/parts/actions.tsx";
 import { defaultPasswordKey, passwordNamespace } from "../contract/settings.ts";
 import { fetchAllSettings } from "./settings-requests.ts";
 

@@ -1,16 +1,16 @@
 /** Turns the form for a BoardSettings into changes of objects. Only what the user has edited changes. Pure. */
-import { isTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.ts";
-import { toLabelSelector } from "../../../api/selectors/to-label-selector.ts";
-import { dnsLabel } from "../../../api/validation/names.ts";
-import { applyMergePatch } from "../../../api-machinery/patch/merge-patch.ts";
-import type { PlannedChange } from "../../../dashboard/link/planned-change.ts";
-import { FieldError, UsageError } from "../../../lib/errors.ts";
-import { isSsid, isWifiPassword, sshKeyPattern } from "../../../lib/host-settings.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { policyAnnotation } from "../../rollouts/contract/annotations.ts";
-import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
+import { isTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import { toLabelSelector } from "#api/selectors/to-label-selector.ts";
+import { dnsLabel } from "#api/validation/names.ts";
+import { applyMergePatch } from "#api-machinery/patch/merge-patch.ts";
+import { policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
+import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import { FieldError, UsageError } from "#lib/errors.ts";
+import { isSsid, isWifiPassword, sshKeyPattern } from "#lib/host-settings.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { WifiNetwork } from "../contract/settings.ts";
 import {
   type ConfigRow,

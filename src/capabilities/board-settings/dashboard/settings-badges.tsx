@@ -1,7 +1,7 @@
 /** The badges of the phase of a BoardSettings, and of its boards' states. */
-import { BoardCounts } from "../../../dashboard/parts/board-counts.tsx";
-import { Badge } from "../../../dashboard/parts/figures.tsx";
-import type { Tone } from "../../../dashboard/state/tone.ts";
+import { BoardCounts } from "#dashboard/parts/board-counts.tsx";
+import { Badge } from "#dashboard/parts/figures.tsx";
+import type { Tone } from "#dashboard/state/tone.ts";
 import {
   type BoardSettingsPhase,
   type BoardSettingsStatus,

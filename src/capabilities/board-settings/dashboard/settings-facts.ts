@@ -1,5 +1,5 @@
 /** What a BoardSettings sets, in words. Pure. */
-import { formatCount } from "../../../dashboard/state/format-values.ts";
+import { formatCount } from "#dashboard/state/format-values.ts";
 import type { PiInterfaces, Settings, WifiNetwork } from "../contract/settings.ts";
 
 export const interfaceWords: Readonly<Record<keyof PiInterfaces, string>> = {

@@ -1,6 +1,6 @@
 /** The fields for each kind of setting. */
-import { CheckField, ListField, SelectField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import type { Draft } from "../../../dashboard/parts/form/use-draft.ts";
+import { CheckField, ListField, SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
+import type { Draft } from "#dashboard/parts/form/use-draft.ts";
 import {
   type ConfigRow,
   configExamples,

@@ -1,13 +1,13 @@
 /** The BoardSettings of one board, and those that new labels would give it. Users who may not list them see nothing. */
-import { type Labels, matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { ColumnHeads } from "../../../dashboard/parts/column-heads.tsx";
-import { Badge } from "../../../dashboard/parts/figures.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { findFlips, type LabelChange } from "../../../dashboard/state/label-edits.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
+import { type Labels, matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
+import { Badge } from "#dashboard/parts/figures.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { findFlips, type LabelChange } from "#dashboard/state/label-edits.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { stateWords } from "../contract/board-settings-status.ts";
 import { tones } from "./settings-badges.tsx";
 import { listSettingFacts, withoutBackticks } from "./settings-facts.ts";

@@ -1,7 +1,7 @@
 /** The addresses of BoardSettings, and the requests that read them. Requests throw `ApiError`. */
-import { apiPath } from "../../../api/api-path.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import type { Route } from "../../../dashboard/routes.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import type { Route } from "#dashboard/routes.ts";
 import type { BoardSettings } from "../contract/board-settings.ts";
 
 export const resource = "boardsettings";

@@ -1,10 +1,10 @@
 /** Decides how one board stands with one BoardSettings, from its answer and the other objects. Pure. */
-import { firstReleases, lacksFeature } from "../../../api/declared-features.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { nodeReadiness } from "../../upgrades/contract/fleet-state.ts";
+import { firstReleases, lacksFeature } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { nodeReadiness } from "#capabilities/upgrades/contract/fleet-state.ts";
+import { memoize } from "#lib/memoize.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { BoardSettings } from "../contract/board-settings.ts";
 import type { BoardGroup } from "../contract/board-settings-status.ts";
 import { settingsReportOf } from "../contract/order.ts";

@@ -1,7 +1,7 @@
 /** Gives each board that awaits a reboot a Reboot, which brings hours, "not now" and the voters' order. Pure. */
-import type { Node } from "../../../api/kinds/node.ts";
-import { rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
-import type { Reboot } from "../../upgrades/contract/reboot.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { rolloutPolicyName } from "#capabilities/rollouts/contract/annotations.ts";
+import type { Reboot } from "#capabilities/upgrades/contract/reboot.ts";
 import type { BoardSettings } from "../contract/board-settings.ts";
 import { settingsReportOf } from "../contract/order.ts";
 import { isConnected } from "./judge-board.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { makeNode } from "../../../../test/support/client/objects.ts";
-import { ownFeatures } from "../../../api/declared-features.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { makeNode } from "#test/support/client/objects.ts";
 import { type BoardSettings, boardSettingsResource } from "../contract/board-settings.ts";
 import { listBoardsIn } from "../contract/board-settings-status.ts";
 import { type SettingsAnswer, settingsReport } from "../contract/order.ts";

@@ -1,22 +1,22 @@
 /** Computes the statuses of all BoardSettings together, so that no two voters try a change at once. Pure. */
-import type { Node } from "../../../api/kinds/node.ts";
-import { policyAnnotation, rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
-import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
-import type { RolloutPolicy } from "../../rollouts/contract/rollout-policy.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { policyAnnotation, rolloutPolicyName } from "#capabilities/rollouts/contract/annotations.ts";
+import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
+import type { RolloutPolicy } from "#capabilities/rollouts/contract/rollout-policy.ts";
 import {
   planBoardStages,
   type StagedBoard,
   type StagesPlan,
-} from "../../rollouts/contract/stages/plan-board-stages.ts";
-import { createHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
-import { readRolloutSettings } from "../../rollouts/contract/stages/terms.ts";
+} from "#capabilities/rollouts/contract/stages/plan-board-stages.ts";
+import { createHoursCheck } from "#capabilities/rollouts/contract/stages/switch-hours.ts";
+import { readRolloutSettings } from "#capabilities/rollouts/contract/stages/terms.ts";
 import {
   type FleetState,
   findVoter,
   formatNames,
   restartRank,
   unhealthyVoters,
-} from "../../upgrades/contract/fleet-state.ts";
+} from "#capabilities/upgrades/contract/fleet-state.ts";
 import { anotherTryCommand } from "../contract/another-try.ts";
 import { type BoardSettings, defaultTrialSeconds } from "../contract/board-settings.ts";
 import type { BoardSettingsStatus } from "../contract/board-settings-status.ts";

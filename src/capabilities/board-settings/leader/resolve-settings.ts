@@ -1,9 +1,9 @@
 /** Finds the passwords of a BoardSettings, and names its version. Pure. */
-import type { Secret } from "../../../api/kinds/secret.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { isWifiPassword } from "../../../lib/host-settings.ts";
-import { UnreadableTextError } from "../../../lib/text-of-bytes.ts";
-import { readSecretText } from "../../monitoring/contract/destination.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { readSecretText } from "#capabilities/monitoring/contract/destination.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { isWifiPassword } from "#lib/host-settings.ts";
+import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { BoardSettingsSpec } from "../contract/board-settings.ts";
 import type { Passwords } from "../contract/order.ts";
 import {

@@ -1,9 +1,9 @@
 /** Sends each BoardSettings to the boards that it selects, and its passwords to those whose turn it is. */
-import { secretResource } from "../../../api/kinds/secret.ts";
-import type { SliceExtension } from "../../../boards/slice-extension.ts";
-import { oldAndNewObjects } from "../../../client/define-controller.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { SliceExtension } from "#boards/slice-extension.ts";
+import { oldAndNewObjects } from "#client/define-controller.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { type BoardSettings, boardSettingsResource, defaultTrialSeconds } from "../contract/board-settings.ts";
 import { type SettingsOrder, settingsAnnotation } from "../contract/order.ts";
 import { listSecretNames, passwordNamespace, pickSettings } from "../contract/settings.ts";

@@ -1,8 +1,8 @@
 /** Sums up the boards of a BoardSettings in groups, a phase and conditions. Pure. */
-import { withCondition } from "../../../api/meta/condition.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import type { StagesPlan } from "../../rollouts/contract/stages/plan-board-stages.ts";
+import { withCondition } from "#api/meta/condition.ts";
+import type { StagesPlan } from "#capabilities/rollouts/contract/stages/plan-board-stages.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { BoardSettings } from "../contract/board-settings.ts";
 import {
   type BoardGroup,

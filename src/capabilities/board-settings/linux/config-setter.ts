@@ -5,11 +5,11 @@
 import { existsSync } from "node:fs";
 import { readFile, realpath } from "node:fs/promises";
 import { z } from "zod";
-import type { StartedConfiguration } from "../../../cli/cli-actions.ts";
-import { trialPathsOf } from "../../../cli/configuration-file.ts";
-import { ignoreMissing } from "../../../lib/errors.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import type { StartedConfiguration } from "#cli/cli-actions.ts";
+import { trialPathsOf } from "#cli/configuration-file.ts";
+import { ignoreMissing } from "#lib/errors.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { Setter } from "../board/ports.ts";
 import type { BoardConfig } from "../contract/settings.ts";
 import { readMode, readText, removeFile, replaceFile } from "./system-files.ts";

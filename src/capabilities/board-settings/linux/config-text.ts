@@ -1,7 +1,7 @@
 /** Reads and edits the text of a board's configuration file. */
 import { parseDocument } from "yaml";
-import { type Configuration, parseConfiguration } from "../../../cli/configuration.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { type Configuration, parseConfiguration } from "#cli/configuration.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import type { BoardConfig } from "../contract/settings.ts";
 
 /** Throws if the file has a mistake. `name` is for that message. */

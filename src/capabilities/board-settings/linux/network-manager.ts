@@ -1,8 +1,8 @@
 /** Drives NetworkManager with key files and nmcli. No password is ever an argument. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { ignoreMissing } from "../../../lib/errors.ts";
-import { CommandError, commandSucceeds } from "../../../platform/host/run-command.ts";
+import { ignoreMissing } from "#lib/errors.ts";
+import { CommandError, commandSucceeds } from "#platform/host/run-command.ts";
 import { readText, removeFile, replaceFile, type System } from "./system-files.ts";
 import { parseProfile, renderProfile, type WifiProfile } from "./wifi-profile.ts";
 

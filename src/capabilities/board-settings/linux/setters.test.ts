@@ -1,8 +1,8 @@
 import { mkdirSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { temporarySystem } from "../../../../test/support/capabilities/board-settings/temporary-system.ts";
-import { CommandError, type RunCommand } from "../../../platform/host/run-command.ts";
+import { CommandError, type RunCommand } from "#platform/host/run-command.ts";
+import { temporarySystem } from "#test/support/capabilities/board-settings/temporary-system.ts";
 import type { Setter } from "../board/ports.ts";
 import { configSetter } from "./config-setter.ts";
 import { interfacesSetter } from "./interfaces-setter.ts";

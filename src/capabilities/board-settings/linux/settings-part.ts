@@ -1,9 +1,9 @@
 /** Starts the code for settings once the board has an order for some, or has ever had one. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { Lazy } from "../../../lib/lazy.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
-import { restartQuestionService } from "../../rollouts/contract/busy/restart-question.ts";
+import { restartQuestionService } from "#capabilities/rollouts/contract/busy/restart-question.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { definePart } from "#platform/board/board-part.ts";
 
 export const boardSettingsPart = definePart({
   name: "board-settings",

@@ -1,14 +1,14 @@
 /** Connects the trial of settings to this board's slice, link and system. */
 import { readFile } from "node:fs/promises";
 import { networkInterfaces, uptime } from "node:os";
-import { delay } from "../../../lib/clock.ts";
-import { ignoreMissing } from "../../../lib/errors.ts";
-import { type BoardPartContext, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
-import { outwardAddresses } from "../../../platform/host/network/own-address.ts";
-import { rebootSystem, restartProgram } from "../../../platform/host/restart-board.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
-import type { OpenRestartQuestion } from "../../rollouts/contract/busy/restart-question.ts";
+import type { OpenRestartQuestion } from "#capabilities/rollouts/contract/busy/restart-question.ts";
+import { delay } from "#lib/clock.ts";
+import { ignoreMissing } from "#lib/errors.ts";
+import { type BoardPartContext, type RunningPart, startLoop } from "#platform/board/board-part.ts";
+import { outwardAddresses } from "#platform/host/network/own-address.ts";
+import { rebootSystem, restartProgram } from "#platform/host/restart-board.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
 import type { BoardPorts } from "../board/ports.ts";
 import { SettingsKeeper } from "../board/settings-keeper.ts";
 import { partName } from "../board/trial-runner.ts";

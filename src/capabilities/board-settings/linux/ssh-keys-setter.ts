@@ -3,7 +3,7 @@ import { constants, existsSync } from "node:fs";
 import { type FileHandle, mkdir, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { errorCodeOf, ignoreMissing } from "../../../lib/errors.ts";
+import { errorCodeOf, ignoreMissing } from "#lib/errors.ts";
 import { listOwnKeys, withKeys } from "../board/authorized-keys.ts";
 import type { Setter } from "../board/ports.ts";
 import type { UserSshKeys } from "../contract/settings.ts";

@@ -2,10 +2,10 @@
 import { chmod, mkdir, readFile, readlink, rename, rm, stat, symlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import { z } from "zod";
-import { ignoreCodes, ignoreMissing } from "../../../lib/errors.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import type { RunCommand } from "../../../platform/host/run-command.ts";
-import { syncDirectory, writeDurably } from "../../../platform/host/write-durably.ts";
+import { ignoreCodes, ignoreMissing } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
+import { syncDirectory, writeDurably } from "#platform/host/write-durably.ts";
 
 export interface System {
   /** The root of the file system: `/`, except in tests. */

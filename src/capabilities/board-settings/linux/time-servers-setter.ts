@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import type { Command } from "../../../platform/host/child-process.ts";
-import { commandSucceeds } from "../../../platform/host/run-command.ts";
+import type { Command } from "#platform/host/child-process.ts";
+import { commandSucceeds } from "#platform/host/run-command.ts";
 import type { Setter } from "../board/ports.ts";
 import {
   readText,

@@ -4,8 +4,8 @@ import { existsSync } from "node:fs";
 import { readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { ignoreCodes } from "../../../lib/errors.ts";
-import { ownTimeZone } from "../../../platform/host/own-time-zone.ts";
+import { ignoreCodes } from "#lib/errors.ts";
+import { ownTimeZone } from "#platform/host/own-time-zone.ts";
 import type { Setter } from "../board/ports.ts";
 import {
   replaceFile,

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { CommandError, type RunCommand } from "../../../platform/host/run-command.ts";
+import { CommandError, type RunCommand } from "#platform/host/run-command.ts";
 import type { WifiNetwork } from "../contract/settings.ts";
 import { wifiSetter } from "./wifi-setter.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { SettableClock } from "../../../../test/support/lib/settable-clock.ts";
-import { seededRandom } from "../../../lib/random.ts";
+import { seededRandom } from "#lib/random.ts";
+import { SettableClock } from "#test/support/lib/settable-clock.ts";
 import { ArrivalClock } from "./arrival-clock.ts";
 
 const today = Date.UTC(2027, 0);

@@ -1,8 +1,8 @@
 /** Gives messages their time of arrival and their age, also on a board that starts without knowing the time. */
-import type { Clock } from "../../../lib/clock.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import type { Random } from "../../../lib/random.ts";
-import { SteadyAges } from "../../../lib/steady-ages.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import type { Random } from "#lib/random.ts";
+import { SteadyAges } from "#lib/steady-ages.ts";
 
 export interface Arrival {
   readonly timeMs: number;

@@ -1,6 +1,6 @@
 /** The Prometheus metrics of the bridges that run on a board. */
-import type { MetricFamily, Sample } from "../../../lib/metrics.ts";
-import type { BridgeTelemetry } from "../../../protocol/telemetry/bridge-telemetry.ts";
+import type { MetricFamily, Sample } from "#lib/metrics.ts";
+import type { BridgeTelemetry } from "#protocol/telemetry/bridge-telemetry.ts";
 import { bridgeProblems } from "../contract/bridge-summary.ts";
 
 type Value = Pick<Sample, "value"> & Partial<Pick<Sample, "labels">>;

@@ -1,5 +1,5 @@
 /** A timer that runs its action once, at the earliest of the times that were asked for. */
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 
 export class Deadline {
   readonly #clock: Clock;

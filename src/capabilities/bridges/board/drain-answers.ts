@@ -1,6 +1,6 @@
 /** Tells the board's drain which bridges have a backlog. Each answers once, so that passing messages cause no writes. */
-import type { Node } from "../../../api/kinds/node.ts";
-import type { BridgeFigures } from "../../../protocol/telemetry/bridge-figures.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { BridgeFigures } from "#protocol/telemetry/bridge-figures.ts";
 import { hasBacklog } from "../contract/bridge-summary.ts";
 
 /** Messages that are on their way either leave within this time, or become a backlog. */

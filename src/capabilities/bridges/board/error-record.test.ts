@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import { silentLogger } from "../../../lib/logger.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { ErrorRecord } from "./error-record.ts";
 
 it("shows each current error once, and afterwards the last one", () => {

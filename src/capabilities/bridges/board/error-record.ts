@@ -1,8 +1,8 @@
 /** Keeps a bridge's current errors and its last one, for its figures. */
-import { formatTime } from "../../../api/meta/time.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import type { BridgeFigures } from "../../../protocol/telemetry/bridge-figures.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { BridgeFigures } from "#protocol/telemetry/bridge-figures.ts";
 
 /** The most serious first. */
 const sources = ["disk", "commandDisk", "settings", "connection", "sending", "subscription", "state"] as const;

@@ -1,6 +1,6 @@
 /** Requests to the destination that have failed, each with its cause and the time of its next attempt. */
-import { type BackoffLimits, doublingMs } from "../../../lib/backoff.ts";
-import type { Clock } from "../../../lib/clock.ts";
+import { type BackoffLimits, doublingMs } from "#lib/backoff.ts";
+import type { Clock } from "#lib/clock.ts";
 
 interface Failure {
   readonly count: number;

@@ -1,8 +1,8 @@
 /** Converts a bridge's order and its Secret into the settings of its forwarder. */
-import type { Secret } from "../../../api/kinds/secret.ts";
-import { quantityValue } from "../../../api/meta/quantity.ts";
-import { parseByteRate } from "../../images/contract/image-settings.ts";
-import { readSecretText } from "../../monitoring/contract/destination.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import { parseByteRate } from "#capabilities/images/contract/image-settings.ts";
+import { readSecretText } from "#capabilities/monitoring/contract/destination.ts";
 import type { BridgeOrder } from "../contract/bridge-order.ts";
 import { type BridgeRoute, boardVariable, readAgeMsMax } from "../contract/mqtt-bridge-spec.ts";
 import type { Destination, ForwarderSettings, Route } from "./forwarder.ts";

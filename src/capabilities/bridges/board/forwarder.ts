@@ -1,5 +1,5 @@
 /** The port between a bridge's local broker and its queue, which stores messages and exchanges them with the destination. */
-import type { BridgeFigures } from "../../../protocol/telemetry/bridge-figures.ts";
+import type { BridgeFigures } from "#protocol/telemetry/bridge-figures.ts";
 import type { Arrival } from "./arrival-clock.ts";
 
 /** The MQTT 5 properties that travel with a message, under their names in `mqtt-packet`. */

@@ -2,11 +2,11 @@
  * Adds the bridges of its namespace to the `/etc/hosts` of a pod on the host network. Such a pod usually asks the board's
  * resolvers, which have no names of Services.
  */
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { AgentExtension } from "../../../agent/extension.ts";
-import { writeHostsFile } from "../../../agent/pod/pod-steps.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import type { AgentExtension } from "#agent/extension.ts";
+import { writeHostsFile } from "#agent/pod/pod-steps.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { messageOf } from "#lib/errors.ts";
 import { bridgeOrderKind, bridgeOrderSchema } from "../contract/bridge-order.ts";
 
 export function hostNetworkNames(context: AgentContext): AgentExtension {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { LoopShare } from "./loop-share.ts";
 
 /** Runs a client for ten seconds. The process is busy for `turnMs` between two of its turns. Returns the paused time. */

@@ -2,7 +2,7 @@
  * Limits the brokers of a board's bridges to a share of the process's time, which also serves the pods and the fleet's
  * links. A client that has to wait is not read, so TCP slows it down, and no message is dropped.
  */
-import { type Clock, delay } from "../../../lib/clock.ts";
+import { type Clock, delay } from "#lib/clock.ts";
 
 /** The part of the time for which the process may be busy while clients keep sending. */
 const busyShare = 0.5;

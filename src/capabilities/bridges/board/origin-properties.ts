@@ -1,5 +1,5 @@
 /** The user properties that tell where and when a message arrived, and through which bridges it has gone. */
-import { fnv1a } from "../../../lib/fnv.ts";
+import { fnv1a } from "#lib/fnv.ts";
 import type { Arrival } from "./arrival-clock.ts";
 import type { MessageProperties } from "./forwarder.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { type BridgeFigures, noDrops } from "../../../protocol/telemetry/bridge-figures.ts";
-import type { BridgeSummary } from "../../../protocol/telemetry/bridge-telemetry.ts";
+import { type BridgeFigures, noDrops } from "#protocol/telemetry/bridge-figures.ts";
+import type { BridgeSummary } from "#protocol/telemetry/bridge-telemetry.ts";
 import { ProblemTracker } from "./problem-tracker.ts";
 
 const keep = { bytes: 1_000_000, ageMs: 7 * 86_400_000 };

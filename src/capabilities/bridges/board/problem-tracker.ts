@@ -2,9 +2,9 @@
  * Finds the problems of one bridge on one board, and decides when its summary is reported again. Each report is a write
  * to the voters' disks, so problems begin and end with a delay, and figures count only when they have doubled or halved.
  */
-import { sameJson } from "../../../lib/same-json.ts";
-import type { BridgeFigures } from "../../../protocol/telemetry/bridge-figures.ts";
-import type { BridgeSummary } from "../../../protocol/telemetry/bridge-telemetry.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { BridgeFigures } from "#protocol/telemetry/bridge-figures.ts";
+import type { BridgeSummary } from "#protocol/telemetry/bridge-telemetry.ts";
 import {
   type BridgeProblem,
   bridgeProblems,

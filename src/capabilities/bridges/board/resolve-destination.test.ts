@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { BoardService } from "../../../api/services/board-service.ts";
+import type { BoardService } from "#api/services/board-service.ts";
 import type { BridgeReach } from "../contract/bridge-order.ts";
 import { resolveDestination } from "./resolve-destination.ts";
 

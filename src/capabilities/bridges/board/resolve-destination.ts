@@ -1,7 +1,7 @@
 /** Finds the address of a bridge's destination, and refuses an address that a pod of the namespace could not reach. */
-import type { BoardService } from "../../../api/services/board-service.ts";
-import { isAllowedTarget, usableTargets } from "../../../api/services/usable-endpoints.ts";
-import { includesAddress, parseAddress, parsePrefix } from "../../../lib/ipv4.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { isAllowedTarget, usableTargets } from "#api/services/usable-endpoints.ts";
+import { includesAddress, parseAddress, parsePrefix } from "#lib/ipv4.ts";
 import type { BridgeReach } from "../contract/bridge-order.ts";
 
 export interface DestinationSources {

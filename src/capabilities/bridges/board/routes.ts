@@ -1,5 +1,5 @@
 /** Translates topics between the pods and the destination. */
-import { filtersOverlap } from "../../../protocol/telemetry/topic-filter.ts";
+import { filtersOverlap } from "#protocol/telemetry/topic-filter.ts";
 import type { Route } from "./forwarder.ts";
 
 function matchesFilter(filter: string, topic: string): boolean {

@@ -1,5 +1,5 @@
 /** A bridge that runs on this board, as its monitor and its watchers see it. */
-import type { BridgeFigures } from "../../../protocol/telemetry/bridge-figures.ts";
+import type { BridgeFigures } from "#protocol/telemetry/bridge-figures.ts";
 import type { BridgeOrder } from "../contract/bridge-order.ts";
 import type { BridgeMessage, ForwarderSettings } from "./forwarder.ts";
 

@@ -2,7 +2,7 @@
  * Limits the messages a second. A broker acknowledges faster than its readers read, and drops what they cannot take. So
  * each arriving message allows one to leave, and a backlog gets 100 a second on top. A failure slows all of them down.
  */
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 
 const backlogPerSecond = 100;
 /** After a pause, the messages of this much time may leave at once. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { SendWindow } from "./send-window.ts";
 
 const messageBytes = 200;

@@ -2,7 +2,7 @@
  * Paces the messages of one connection. A backlog must not fill the buffers of a thin uplink, where the fleet's own
  * link would wait behind it. So the unacknowledged bytes shrink when acknowledgements take longer, as in RFC 6817.
  */
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 
 const windowBytesMin = 2 * 1024;
 const windowBytesMax = 256 * 1024;

@@ -4,8 +4,8 @@
  * A bad link, a rate limit and a message at which the destination disconnects all look alike. So the unanswered messages
  * are repeated one at a time, and the first one keeps its place for a while. Parking it too early costs only the order.
  */
-import type { Clock } from "../../../lib/clock.ts";
-import { forgetOldest } from "../../../lib/forget-oldest.ts";
+import type { Clock } from "#lib/clock.ts";
+import { forgetOldest } from "#lib/forget-oldest.ts";
 import { type Failure, isLimit, isPlainRefusal, isRefusal } from "./failure-codes.ts";
 import type { StoredMessage } from "./stored-group.ts";
 

@@ -6,7 +6,7 @@
  * message has its number (8) and its cause (1) behind the header. Several messages are followed by a checksum (4) of each.
  * Release 0.7.0 has no parked messages, and ignores the checksums.
  */
-import { type DropCounts, noDrops } from "../../../protocol/telemetry/bridge-figures.ts";
+import { type DropCounts, noDrops } from "#protocol/telemetry/bridge-figures.ts";
 import type { Arrival } from "./arrival-clock.ts";
 import type { BridgeMessage, MessageProperties } from "./forwarder.ts";
 

@@ -1,4 +1,4 @@
-import type { BridgeSummary } from "../../../protocol/telemetry/bridge-telemetry.ts";
+import type { BridgeSummary } from "#protocol/telemetry/bridge-telemetry.ts";
 
 export interface LocalBridge {
   readonly namespace: string;

@@ -1,9 +1,9 @@
 /** The table of bridges in `bramble mqtt status`, and in `bramble status` on a board. */
-import { shortDuration } from "../../../api/printing.ts";
-import { textTable } from "../../../cli/output.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import type { BridgeOverview } from "../../../protocol/telemetry/bridge-telemetry.ts";
+import { shortDuration } from "#api/printing.ts";
+import { textTable } from "#cli/output.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { BridgeOverview } from "#protocol/telemetry/bridge-telemetry.ts";
 import {
   describeDrops,
   describeLastError,

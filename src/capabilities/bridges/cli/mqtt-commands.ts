@@ -1,14 +1,14 @@
 /** `bramble mqtt`: the backlogs of MqttBridges, and their live messages. */
 import type { Command } from "commander";
-import { ApiError } from "../../../api/api-error.ts";
-import type { CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import { namespacedCommand, type PlaceFlags } from "../../../cli/objects/object-options.ts";
-import { selectOverview, withNamespaceFallback } from "../../../cli/objects/with-share.ts";
-import { formatOption, type OutputFormat } from "../../../cli/output.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { successBody } from "../../../client/reply.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { type Overview, overviewPath, overviewSchema } from "../../../protocol/telemetry/overview.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { CliActions, CliContext, FleetConnection } from "#cli/cli-actions.ts";
+import { namespacedCommand, type PlaceFlags } from "#cli/objects/object-options.ts";
+import { selectOverview, withNamespaceFallback } from "#cli/objects/with-share.ts";
+import { formatOption, type OutputFormat } from "#cli/output.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { successBody } from "#client/reply.ts";
+import { UsageError } from "#lib/errors.ts";
+import { type Overview, overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import { listBoardSummaries, mqttBridgeResource } from "../contract/mqtt-bridge.ts";
 import { formatMessagesPath, formatWatchLine, readWatchLines } from "../contract/watched-message.ts";
 import { formatBridgeTable } from "./bridge-table.ts";

@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import type { BridgeSummary } from "../../../protocol/telemetry/bridge-telemetry.ts";
+import type { BridgeSummary } from "#protocol/telemetry/bridge-telemetry.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { checkBacklogsBeforeRemoval } from "./protect-backlogs.ts";
 
 const bridge = { namespace: "farm", name: "readings" };

@@ -1,8 +1,8 @@
 /** Keeps commands that remove a board, or delete its data, from losing unsent messages unnoticed. */
-import { ApiError } from "../../../api/api-error.ts";
-import type { CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { describeBacklog } from "../../../protocol/telemetry/data-losses.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { CliContext, FleetConnection } from "#cli/cli-actions.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { describeBacklog } from "#protocol/telemetry/data-losses.ts";
 import type { LocalBridge } from "./bridge-actions.ts";
 import { readOverview } from "./mqtt-commands.ts";
 

@@ -1,11 +1,11 @@
 /** The backlogs of bridges as data on boards: a drain names them, and the trash gives them back. */
-import { ApiError } from "../../../api/api-error.ts";
-import { declaresFeature } from "../../../api/declared-features.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { DataLeft } from "../../../api/kinds/node-drain.ts";
-import { list, type RequestSession } from "../../../api/typed-requests.ts";
-import { describeBacklog } from "../../../protocol/telemetry/data-losses.ts";
-import type { OtherData } from "../../volumes/contract/volume-additions.ts";
+import { ApiError } from "#api/api-error.ts";
+import { declaresFeature } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { DataLeft } from "#api/kinds/node-drain.ts";
+import { list, type RequestSession } from "#api/typed-requests.ts";
+import type { OtherData } from "#capabilities/volumes/contract/volume-additions.ts";
+import { describeBacklog } from "#protocol/telemetry/data-losses.ts";
 import { bridgesReport, isTrashedBacklog, parseBridgeId } from "./bridge-order.ts";
 import { listBoardSummaries, type MqttBridge, mqttBridgeResource } from "./mqtt-bridge.ts";
 

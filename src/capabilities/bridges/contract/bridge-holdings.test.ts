@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { StolenBoard } from "../../theft/contract/holding.ts";
+import type { StolenBoard } from "#capabilities/theft/contract/holding.ts";
 import { bridgeHoldings } from "./bridge-holdings.ts";
 
 function makeBridge(name: string, servedBoards: readonly string[], secretName?: string) {

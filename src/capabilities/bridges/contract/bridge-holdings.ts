@@ -1,5 +1,5 @@
 /** The credentials and stored messages of the bridges that a stolen board has run. */
-import { type Holding, type HoldingFinder, secretHolding } from "../../theft/contract/holding.ts";
+import { type Holding, type HoldingFinder, secretHolding } from "#capabilities/theft/contract/holding.ts";
 import { mqttBridgeResource } from "./mqtt-bridge.ts";
 
 export const bridgeHoldings: HoldingFinder = {

@@ -1,7 +1,7 @@
 /** A bridge as a board gets it in its slice, and the board's report of the bridges whose data it has. */
 import { z } from "zod";
-import { type AnnotatedObject, defineBoardReport } from "../../../api/meta/json-annotation.ts";
-import { beginWithAnnotation } from "../../volumes/contract/volume-names.ts";
+import { type AnnotatedObject, defineBoardReport } from "#api/meta/json-annotation.ts";
+import { beginWithAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { mqttBridgeSpecSchema } from "./mqtt-bridge-spec.ts";
 
 /** The port at which pods reach a bridge. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { noDrops } from "../../../protocol/telemetry/bridge-figures.ts";
+import { noDrops } from "#protocol/telemetry/bridge-figures.ts";
 import { describeLastError, describeState, withLiveFigures } from "./bridge-summary.ts";
 
 const time = "2027-01-01T00:00:00Z";

@@ -1,15 +1,15 @@
 /** The summary of a bridge on one board: how it is made from live figures, reported, and put into words. */
 import { z } from "zod";
-import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
-import { parseTime } from "../../../api/meta/time.ts";
-import { shortDuration } from "../../../api/printing.ts";
-import type { BridgeFigures, BridgeSession } from "../../../protocol/telemetry/bridge-figures.ts";
+import { defineBoardReport } from "#api/meta/json-annotation.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { shortDuration } from "#api/printing.ts";
+import type { BridgeFigures, BridgeSession } from "#protocol/telemetry/bridge-figures.ts";
 import {
   type BridgeOverview,
   type BridgeSummary,
   bridgeSummarySchema,
   type NodeBridges,
-} from "../../../protocol/telemetry/bridge-telemetry.ts";
+} from "#protocol/telemetry/bridge-telemetry.ts";
 
 /** The most serious first. */
 export const bridgeProblems = ["Dropping", "NearLimit", "Failing", "Parked", "Waiting"] as const;

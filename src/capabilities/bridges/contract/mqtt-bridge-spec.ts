@@ -1,15 +1,15 @@
 /** The fields that people write in an MqttBridge, and their validation. */
 import { z } from "zod";
-import { quantitySchema, quantityValue } from "../../../api/meta/quantity.ts";
-import { define, definitionPrefix, flag, requiredText, text } from "../../../api/meta/schema.ts";
-import { type Cause, invalid, required, tooMany } from "../../../api/validation/cause.ts";
-import { validateEach, validateText } from "../../../api/validation/checks.ts";
-import type { TextRule } from "../../../api/validation/names.ts";
-import { parseDurationMs } from "../../../lib/duration-text.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { parseTopicFilter } from "../../../protocol/telemetry/topic-filter.ts";
-import { parseByteRate } from "../../images/contract/image-settings.ts";
-import { validateDestination } from "../../monitoring/contract/destination.ts";
+import { quantitySchema, quantityValue } from "#api/meta/quantity.ts";
+import { define, definitionPrefix, flag, requiredText, text } from "#api/meta/schema.ts";
+import { type Cause, invalid, required, tooMany } from "#api/validation/cause.ts";
+import { validateEach, validateText } from "#api/validation/checks.ts";
+import type { TextRule } from "#api/validation/names.ts";
+import { parseByteRate } from "#capabilities/images/contract/image-settings.ts";
+import { validateDestination } from "#capabilities/monitoring/contract/destination.ts";
+import { parseDurationMs } from "#lib/duration-text.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { parseTopicFilter } from "#protocol/telemetry/topic-filter.ts";
 
 const prefix = definitionPrefix.bramble;
 

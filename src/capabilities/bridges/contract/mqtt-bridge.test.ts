@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { causesText } from "../../../api/validation/cause.ts";
+import { causesText } from "#api/validation/cause.ts";
 import { mqttBridgeResource } from "./mqtt-bridge.ts";
 import { listRouteWarnings, mqttBridgeSpecSchema, validateBridgeSpec } from "./mqtt-bridge-spec.ts";
 

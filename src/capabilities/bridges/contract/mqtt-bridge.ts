@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { conditionSchema, findCondition } from "../../../api/meta/condition.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { conditionSchema, findCondition } from "#api/meta/condition.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
 import {
   define,
   definitionPrefix,
@@ -13,13 +13,13 @@ import {
   requiredText,
   text,
   textList,
-} from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn, shortDuration } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { dns1035Label } from "../../../api/validation/names.ts";
-import type { BridgeOverview } from "../../../protocol/telemetry/bridge-telemetry.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
+} from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn, shortDuration } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { dns1035Label } from "#api/validation/names.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
+import type { BridgeOverview } from "#protocol/telemetry/bridge-telemetry.ts";
 import { bridgeProblems, countDrops, describeLastError, describeProgress, measureAgeMs } from "./bridge-summary.ts";
 import { listRouteWarnings, mqttBridgeSpecSchema, validateBridgeSpec } from "./mqtt-bridge-spec.ts";
 

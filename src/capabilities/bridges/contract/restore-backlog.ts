@@ -1,9 +1,9 @@
 /** `bramble volume trash restore` for the backlog of a deleted MqttBridge. */
-import { ApiError } from "../../../api/api-error.ts";
-import { firstReleases, lacksFeature } from "../../../api/declared-features.ts";
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { objectPath } from "../../../api/resource-path.ts";
+import { ApiError } from "#api/api-error.ts";
+import { firstReleases, lacksFeature } from "#api/declared-features.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { objectPath } from "#api/resource-path.ts";
 import {
   askEveryMs,
   find,
@@ -12,11 +12,11 @@ import {
   read,
   requireReady,
   retryUntilVoterAnswers,
-} from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll, retry } from "../../../lib/poll.ts";
-import { beginWithAnnotation } from "../../volumes/contract/volume-names.ts";
-import { volumeReportOf } from "../../volumes/contract/volume-report.ts";
+} from "#api/typed-requests.ts";
+import { beginWithAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { volumeReportOf } from "#capabilities/volumes/contract/volume-report.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll, retry } from "#lib/poll.ts";
 import { type BacklogOrder, formatBacklogOrder, formatBridgeId, parseBridgeId } from "./bridge-order.ts";
 import { mqttBridgeResource } from "./mqtt-bridge.ts";
 

@@ -1,8 +1,8 @@
 /** The live messages of a bridge on one board, as `bramble mqtt watch` and the dashboard read them. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { readJsonLines } from "../../../protocol/json-lines.ts";
+import { apiPath } from "#api/api-path.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { readJsonLines } from "#protocol/json-lines.ts";
 
 /** The subresource of an MqttBridge that streams messages. Its query has `board`, and optionally the filter `topic`. */
 export const messagesSubresource = "messages";

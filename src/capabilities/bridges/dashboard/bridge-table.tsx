@@ -2,21 +2,17 @@
 
 import { useState } from "preact/hooks";
 import { z } from "zod";
-import { listAll } from "../../../dashboard/link/list-objects.ts";
-import { notAllowed, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { BoardLink } from "../../../dashboard/parts/board-link.tsx";
-import { Ago, Badge } from "../../../dashboard/parts/figures.tsx";
-import { ObjectActions } from "../../../dashboard/parts/object-actions.tsx";
-import { Nothing } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { formatAge, formatBytes, formatCount } from "../../../dashboard/state/format-values.ts";
-import type { Tone } from "../../../dashboard/state/tone.ts";
-import { boards, now, seenNamespaces } from "../../../dashboard/store.ts";
-import {
-  type BridgeOverview,
-  bridgeOverviewSchema,
-  nodeBridgesSchema,
-} from "../../../protocol/telemetry/bridge-telemetry.ts";
+import { listAll } from "#dashboard/link/list-objects.ts";
+import { notAllowed, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { BoardLink } from "#dashboard/parts/board-link.tsx";
+import { Ago, Badge } from "#dashboard/parts/figures.tsx";
+import { ObjectActions } from "#dashboard/parts/object-actions.tsx";
+import { Nothing } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { formatAge, formatBytes, formatCount } from "#dashboard/state/format-values.ts";
+import type { Tone } from "#dashboard/state/tone.ts";
+import { boards, now, seenNamespaces } from "#dashboard/store.ts";
+import { type BridgeOverview, bridgeOverviewSchema, nodeBridgesSchema } from "#protocol/telemetry/bridge-telemetry.ts";
 import {
   describeDrops,
   describeProgress,

@@ -1,7 +1,7 @@
 /** The texts in which the dashboard's table of bridges differs from that of the command. */
-import { formatAgo } from "../../../dashboard/state/format-values.ts";
-import type { BridgeSession } from "../../../protocol/telemetry/bridge-figures.ts";
-import type { BridgeSummary } from "../../../protocol/telemetry/bridge-telemetry.ts";
+import { formatAgo } from "#dashboard/state/format-values.ts";
+import type { BridgeSession } from "#protocol/telemetry/bridge-figures.ts";
+import type { BridgeSummary } from "#protocol/telemetry/bridge-telemetry.ts";
 import { describeLastError, describeSession, measureAgeMs } from "../contract/bridge-summary.ts";
 
 /** Returns the last error, unless the note on the parked messages has it already. */

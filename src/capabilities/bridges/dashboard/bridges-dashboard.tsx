@@ -1,7 +1,7 @@
 /** Adds the MqttBridges to the dashboard. Their table is loaded when it is first shown. */
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import { Page } from "../../../dashboard/parts/page.tsx";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import { Page } from "#dashboard/parts/page.tsx";
 
 const Bridges = onDemand(() => import("./bridge-table.tsx").then((code) => code.BridgeSection));
 

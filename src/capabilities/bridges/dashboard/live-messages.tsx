@@ -1,8 +1,8 @@
 /** Shows the messages that pass through a bridge on one board, the newest first. */
 import { useEffect, useState } from "preact/hooks";
-import { errorMessage } from "../../../dashboard/parts/actions.tsx";
-import { session } from "../../../dashboard/store.ts";
-import type { BridgeOverview } from "../../../protocol/telemetry/bridge-telemetry.ts";
+import { errorMessage } from "#dashboard/parts/actions.tsx";
+import { session } from "#dashboard/store.ts";
+import type { BridgeOverview } from "#protocol/telemetry/bridge-telemetry.ts";
 import { formatMessagesPath, formatWatchLine, readWatchLines } from "../contract/watched-message.ts";
 
 const linesMax = 200;

@@ -1,9 +1,9 @@
 /** The additions of this capability to the API server. */
 
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { isOfKind } from "../../../api/resource.ts";
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isOfKind } from "#api/resource.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule, writeVerbs } from "#apiserver/authorization/bootstrap/rules.ts";
 import { mqttBridgeResource } from "../contract/mqtt-bridge.ts";
 import type { MqttBridgeSpec } from "../contract/mqtt-bridge-spec.ts";
 import { messagesSubresource } from "../contract/watched-message.ts";

@@ -1,7 +1,7 @@
 /** Collects the boards' reports about one bridge for its status. Pure. */
-import type { Node } from "../../../api/kinds/node.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { bridgesReport } from "../contract/bridge-order.ts";
 import { bridgeSummariesReport } from "../contract/bridge-summary.ts";
 import type { BridgeBoardStatus } from "../contract/mqtt-bridge.ts";

@@ -3,18 +3,18 @@
  * it reports that the backlog has left, and learns from its slice that a bridge whose data it has was deleted.
  */
 
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import { hasSelector } from "../../../api/services/service-endpoint.ts";
-import { buildReducedObject } from "../../../boards/fleet-part/reductions.ts";
-import { fullObjectForBoard } from "../../../boards/slice/reductions.ts";
-import type { SliceContext } from "../../../boards/slice-extension.ts";
-import type { SliceHooks } from "../../../boards/slice-hooks.ts";
-import { oldAndNewObjects } from "../../../client/define-controller.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import { addressAt, parsePrefix } from "../../../lib/ipv4.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { hasSelector } from "#api/services/service-endpoint.ts";
+import { buildReducedObject } from "#boards/fleet-part/reductions.ts";
+import { fullObjectForBoard } from "#boards/slice/reductions.ts";
+import type { SliceContext } from "#boards/slice-extension.ts";
+import type { SliceHooks } from "#boards/slice-hooks.ts";
+import { oldAndNewObjects } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { addressAt, parsePrefix } from "#lib/ipv4.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import {
   type BridgeReach,
   bridgeOrderKind,

@@ -1,15 +1,15 @@
 /** The cached objects that both the controller of bridges and their slices read. */
 
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { networkPolicyResource } from "../../../api/kinds/networking/network-policy.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { serviceResource } from "../../../api/kinds/service.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { SharedInformers } from "../../../client/shared-informers.ts";
-import { boardJobResource } from "../../board-jobs/contract/board-job.ts";
-import { standbyResource } from "../../sites/contract/standby.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { boardJobResource } from "#capabilities/board-jobs/contract/board-job.ts";
+import { standbyResource } from "#capabilities/sites/contract/standby.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 import { mqttBridgeResource } from "../contract/mqtt-bridge.ts";
 
 export const byNamespace = ({ metadata }: ApiObject): readonly string[] => [metadata.namespace ?? ""];

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import type { TroubleView } from "../../../telemetry/attention/plan.ts";
-import { Findings } from "../../../telemetry/attention/trouble.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { TroubleView } from "#telemetry/attention/plan.ts";
+import { Findings } from "#telemetry/attention/trouble.ts";
 import { mqttBridgeResource } from "../contract/mqtt-bridge.ts";
 import { findBridgeTroubles, findTrashedBacklogs } from "./bridges-telemetry.ts";
 

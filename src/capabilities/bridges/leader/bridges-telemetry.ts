@@ -1,14 +1,14 @@
 /** Adds the bridges to the overview, and their problems to `attention`: one entry for each problem, whatever the number of boards. */
 
-import type { Node } from "../../../api/kinds/node.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { parseTime } from "../../../api/meta/time.ts";
-import type { BridgeOverview } from "../../../protocol/telemetry/bridge-telemetry.ts";
-import type { TroubleView } from "../../../telemetry/attention/plan.ts";
-import type { Findings, Trouble } from "../../../telemetry/attention/trouble.ts";
-import type { TelemetryExtension } from "../../../telemetry/extension.ts";
-import { volumeReportOf } from "../../volumes/contract/volume-report.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { volumeReportOf } from "#capabilities/volumes/contract/volume-report.ts";
+import type { BridgeOverview } from "#protocol/telemetry/bridge-telemetry.ts";
+import type { TroubleView } from "#telemetry/attention/plan.ts";
+import type { Findings, Trouble } from "#telemetry/attention/trouble.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 import { isTrashedBacklog, parseBridgeId } from "../contract/bridge-order.ts";
 import { type BridgeProblem, countDrops, nearLimitShare, withLiveFigures } from "../contract/bridge-summary.ts";
 import { listBoardSummaries, type MqttBridge, mqttBridgeResource, readyCondition } from "../contract/mqtt-bridge.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { aCertificate } from "../../../../test/support/capabilities/ingress/linux/a-certificate.ts";
-import type { Secret } from "../../../api/kinds/secret.ts";
-import { Findings } from "../../../telemetry/attention/trouble.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { Findings } from "#telemetry/attention/trouble.ts";
+import { aCertificate } from "#test/support/capabilities/ingress/linux/a-certificate.ts";
 import type { MqttBridge } from "../contract/mqtt-bridge.ts";
 import { findCertificateExpiry } from "./certificate-expiry.ts";
 

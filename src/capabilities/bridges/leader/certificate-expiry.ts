@@ -1,10 +1,10 @@
 /** Warns before the end of the certificate with which a bridge signs in at its destination. */
 import { X509Certificate } from "node:crypto";
-import type { Secret } from "../../../api/kinds/secret.ts";
-import type { ObjectCache } from "../../../client/object-cache.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { findExpiry } from "../../../telemetry/attention/expiry.ts";
-import type { Findings } from "../../../telemetry/attention/trouble.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import type { ObjectCache } from "#client/object-cache.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { findExpiry } from "#telemetry/attention/expiry.ts";
+import type { Findings } from "#telemetry/attention/trouble.ts";
 import { type MqttBridge, mqttBridgeResource } from "../contract/mqtt-bridge.ts";
 
 export function findCertificateExpiry(

@@ -1,12 +1,12 @@
 /** Plans the Service and the status of a bridge. Pure. */
 
-import { firstReleases, lacksFeature } from "../../../api/declared-features.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { Service } from "../../../api/kinds/service.ts";
-import { withCondition } from "../../../api/meta/condition.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { controllerReference } from "../../../controllers/pod-from-template.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { firstReleases, lacksFeature } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { withCondition } from "#api/meta/condition.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { controllerReference } from "#controllers/pod-from-template.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { bridgePort } from "../contract/bridge-order.ts";
 import { type CheckedDestination, type MqttBridge, readyCondition } from "../contract/mqtt-bridge.ts";
 import { listBoardStatuses } from "./board-statuses.ts";

@@ -1,17 +1,17 @@
 /** Keeps the Service of each bridge, checks its destination, and records the boards that may get it. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import { type Service, serviceResource } from "../../../api/kinds/service.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { done, type Outcome } from "../../../client/controller.ts";
-import { defineController, watch } from "../../../client/define-controller.ts";
-import type { Change } from "../../../client/informer.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import type { ControllerExtension, LeaderContext } from "../../../controllers/controller-extension.ts";
-import { StatusWriter } from "../../../controllers/status-writer.ts";
-import { listOrderedBoards } from "../../board-jobs/contract/board-job-status.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { listOrderedBoards } from "#capabilities/board-jobs/contract/board-job-status.ts";
+import { done, type Outcome } from "#client/controller.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import type { Change } from "#client/informer.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { ControllerExtension, LeaderContext } from "#controllers/controller-extension.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
 import { formatBridgeId } from "../contract/bridge-order.ts";
 import { type MqttBridge, mqttBridgeResource } from "../contract/mqtt-bridge.ts";
 import { byNamespace, openBridgeSources } from "./bridge-sources.ts";

@@ -1,8 +1,8 @@
 /** Serves `…/mqttbridges/<name>/messages`: relays the live messages of one board, one JSON value a line. */
-import { ApiError } from "../../../api/api-error.ts";
-import { toApiError } from "../../../apiserver/streams/board-refusal.ts";
-import type { StreamedSubresource } from "../../../apiserver/streams/plugin-stream.ts";
-import { encodeJsonLine } from "../../../protocol/json-lines.ts";
+import { ApiError } from "#api/api-error.ts";
+import { toApiError } from "#apiserver/streams/board-refusal.ts";
+import type { StreamedSubresource } from "#apiserver/streams/plugin-stream.ts";
+import { encodeJsonLine } from "#protocol/json-lines.ts";
 import { mqttBridgeResource } from "../contract/mqtt-bridge.ts";
 import type { WatchLine } from "../contract/watched-message.ts";
 

@@ -1,8 +1,8 @@
 /** Warns whoever deletes a bridge, its namespace or a Node while boards have unsent messages. */
-import type { ValidatingStep } from "../../../apiserver/admission/admission.ts";
-import { readCollection } from "../../../apiserver/storage/object-store.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { describeBacklog } from "../../../protocol/telemetry/data-losses.ts";
+import type { ValidatingStep } from "#apiserver/admission/admission.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
+import { epochMs } from "#lib/dates.ts";
+import { describeBacklog } from "#protocol/telemetry/data-losses.ts";
 import { measureAgeMs } from "../contract/bridge-summary.ts";
 import { listBoardSummaries, mqttBridgeResource } from "../contract/mqtt-bridge.ts";
 

@@ -1,9 +1,9 @@
 /** Warns whoever lowers a bridge's `keep` so far that boards will drop messages of their backlogs. */
 
-import { quantityValue } from "../../../api/meta/quantity.ts";
-import type { ValidatingStep } from "../../../apiserver/admission/admission.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { describeBacklog } from "../../../protocol/telemetry/data-losses.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import type { ValidatingStep } from "#apiserver/admission/admission.ts";
+import { epochMs } from "#lib/dates.ts";
+import { describeBacklog } from "#protocol/telemetry/data-losses.ts";
 import { measureAgeMs } from "../contract/bridge-summary.ts";
 import { type MqttBridge, mqttBridgeResource } from "../contract/mqtt-bridge.ts";
 import { readAgeMsMax } from "../contract/mqtt-bridge-spec.ts";

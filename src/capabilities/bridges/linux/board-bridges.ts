@@ -3,12 +3,12 @@
  * left. Leads their Services to their brokers, and reports which bridges have data here.
  */
 
-import type { BoardEndpoint } from "../../../agent/services/board-endpoint.ts";
-import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { gatewayOf } from "../../../network/render/links.ts";
-import type { DirectoryAccess } from "../../volumes/contract/volume-access.ts";
+import type { BoardEndpoint } from "#agent/services/board-endpoint.ts";
+import type { DirectoryAccess } from "#capabilities/volumes/contract/volume-access.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
+import { gatewayOf } from "#network/render/links.ts";
 import { DrainAnswers } from "../board/drain-answers.ts";
 import type { RunningBridge } from "../board/running-bridge.ts";
 import {

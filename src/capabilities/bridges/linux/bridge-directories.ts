@@ -2,12 +2,12 @@
 import { readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { makeDirectories } from "../../../agent/volumes/make-path.ts";
-import { listDirectory } from "../../../agent/volumes/path-exists.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { syncDirectory, writeDurably } from "../../../platform/host/write-durably.ts";
-import type { DirectoryAccess } from "../../volumes/contract/volume-access.ts";
+import { makeDirectories } from "#agent/volumes/make-path.ts";
+import { listDirectory } from "#agent/volumes/path-exists.ts";
+import type { DirectoryAccess } from "#capabilities/volumes/contract/volume-access.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { syncDirectory, writeDurably } from "#platform/host/write-durably.ts";
 import { type BacklogOrder, isBridgeId } from "../contract/bridge-order.ts";
 import { restoredName } from "./restored-name.ts";
 

@@ -7,13 +7,13 @@ import {
   bridgeFiguresService,
   metricSourcesList,
   streamServersList,
-} from "../../../agent/agent-services.ts";
-import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import { endsWithin } from "../../../lib/clock.ts";
-import { Lazy } from "../../../lib/lazy.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
-import { volumeAccessService } from "../../volumes/contract/volume-access.ts";
+} from "#agent/agent-services.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import { volumeAccessService } from "#capabilities/volumes/contract/volume-access.ts";
+import { endsWithin } from "#lib/clock.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { definePart } from "#platform/board/board-part.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { hostNetworkNames } from "../board/host-network-names.ts";
 import { bridgeOrderKind, deletedBridgeKind, isBridgeId, readBacklogOrder } from "../contract/bridge-order.ts";
 import type { BoardBridges } from "./board-bridges.ts";

@@ -1,6 +1,6 @@
 /** The commands of bridges, and their steps in `status`, `boards remove`, `reset`, `leave` and `uninstall`. */
 import { Option } from "commander";
-import type { CommandSet } from "../../../cli/command-set.ts";
+import type { CommandSet } from "#cli/command-set.ts";
 import type { BridgeActions } from "../cli/bridge-actions.ts";
 import { formatBridgeTable } from "../cli/bridge-table.ts";
 import { addMqttCommands } from "../cli/mqtt-commands.ts";

@@ -1,10 +1,10 @@
 /** The disk, the network and the chance that a forwarder uses. The simulation replaces them. */
 import { readFile, statfs } from "node:fs/promises";
-import type { Random } from "../../../lib/random.ts";
-import { FileDisk } from "../../../platform/disk/file-disk.ts";
-import { systemRandom } from "../../../platform/host/system-clock.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
-import type { Disk } from "../../../replication/log/disk.ts";
+import type { Random } from "#lib/random.ts";
+import { FileDisk } from "#platform/disk/file-disk.ts";
+import { systemRandom } from "#platform/host/system-clock.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
+import type { Disk } from "#replication/log/disk.ts";
 import { openStream } from "./destination/open-stream.ts";
 
 export interface ForwarderPorts {

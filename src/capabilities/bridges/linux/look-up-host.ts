@@ -1,5 +1,5 @@
 import { lookup, Resolver } from "node:dns/promises";
-import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
 
 /**
  * Returns the IPv4 addresses of a host, as the pods' name server has them. The system's resolver is asked only for names

@@ -7,12 +7,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync, type IClientOptions, type IClientPublishOptions, type IPublishPacket } from "mqtt";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { Door } from "../../../../test/support/platform/mqtt/door.ts";
-import { Mosquitto } from "../../../../test/support/platform/mqtt/mosquitto.ts";
-import { address } from "../../../../test/support/platform/mqtt/test-fleet.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { Door } from "#test/support/platform/mqtt/door.ts";
+import { Mosquitto } from "#test/support/platform/mqtt/mosquitto.ts";
+import { address } from "#test/support/platform/mqtt/test-fleet.ts";
 import { openBridge } from "./open-bridge.ts";
 
 const patiently = { timeout: 30_000 };

@@ -7,11 +7,11 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { connectAsync } from "mqtt";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { PacketClient } from "../../../../test/support/capabilities/bridges/linux/broker/packet-client.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { PacketClient } from "#test/support/capabilities/bridges/linux/broker/packet-client.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { openBridge } from "./open-bridge.ts";
 
 const lasting = { protocolVersion: 4, clientId: "valve", clean: false } as const;

@@ -1,9 +1,9 @@
 /** Joins the pieces of one bridge on one board: the listener for pods, the local broker with its files, and the forwarder. */
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
-import { withDiskRemedy } from "../../../lib/disk-faults.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import { messageOf } from "#lib/errors.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
 import type { BridgeMessage, Forwarder } from "../board/forwarder.ts";
 import { LoopShare } from "../board/loop-share.ts";
 import { restoreBrokerState, restoreWills, saveBrokerState, saveWills } from "./broker/broker-state.ts";

@@ -2,13 +2,13 @@
 import { createHash } from "node:crypto";
 import { connectAsync, type IPublishPacket, type MqttClient } from "mqtt";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { TestForwarder } from "../../../../test/support/capabilities/bridges/test-forwarder.ts";
-import { freePort } from "../../../../test/support/free-ports.ts";
-import { Door } from "../../../../test/support/platform/mqtt/door.ts";
-import { Mosquitto } from "../../../../test/support/platform/mqtt/mosquitto.ts";
-import { address, TestFleet } from "../../../../test/support/platform/mqtt/test-fleet.ts";
-import { repetitions } from "../../../../test/support/repetitions.ts";
-import { noDrops } from "../../../protocol/telemetry/bridge-figures.ts";
+import { noDrops } from "#protocol/telemetry/bridge-figures.ts";
+import { TestForwarder } from "#test/support/capabilities/bridges/test-forwarder.ts";
+import { freePort } from "#test/support/free-ports.ts";
+import { Door } from "#test/support/platform/mqtt/door.ts";
+import { Mosquitto } from "#test/support/platform/mqtt/mosquitto.ts";
+import { address, TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 
 interface Destination {
   readonly url: string;

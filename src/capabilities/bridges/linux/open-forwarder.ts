@@ -1,13 +1,13 @@
 /** Joins a bridge's queues on the disk with its connection to the destination. */
 
 import { join } from "node:path";
-import { type FreeSpace, freeSpaceOf } from "../../../agent/disk/free-space.ts";
-import { defaultUpkeep } from "../../../api/rules/node-pressure/upkeep-settings.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { withDiskRemedy } from "../../../lib/disk-faults.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import type { BridgeFigures, DropReason } from "../../../protocol/telemetry/bridge-figures.ts";
+import { type FreeSpace, freeSpaceOf } from "#agent/disk/free-space.ts";
+import { defaultUpkeep } from "#api/rules/node-pressure/upkeep-settings.ts";
+import type { Clock } from "#lib/clock.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import type { Logger } from "#lib/logger.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { BridgeFigures, DropReason } from "#protocol/telemetry/bridge-figures.ts";
 import { ArrivalClock } from "../board/arrival-clock.ts";
 import { ErrorRecord } from "../board/error-record.ts";
 import {

@@ -1,5 +1,5 @@
 /** Adds up the figures of a bridge's backlog and its parked messages. To people, both are unsent messages. */
-import type { BridgeFigures, DropReason } from "../../../protocol/telemetry/bridge-figures.ts";
+import type { BridgeFigures, DropReason } from "#protocol/telemetry/bridge-figures.ts";
 import { describeFailure } from "../board/failure-codes.ts";
 import type { Route } from "../board/forwarder.ts";
 import { toRemoteTopic } from "../board/routes.ts";

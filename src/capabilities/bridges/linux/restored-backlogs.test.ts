@@ -3,11 +3,11 @@ import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from "node:fs/promises
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { OlderBroker } from "../../../../test/support/capabilities/bridges/older-broker.ts";
-import { makeFastClock } from "../../../../test/support/capabilities/bridges/test-forwarder.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
-import { noDrops } from "../../../protocol/telemetry/bridge-figures.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { noDrops } from "#protocol/telemetry/bridge-figures.ts";
+import { OlderBroker } from "#test/support/capabilities/bridges/older-broker.ts";
+import { makeFastClock } from "#test/support/capabilities/bridges/test-forwarder.ts";
 import type { ForwarderSettings } from "../board/forwarder.ts";
 import { openBridge } from "./open-bridge.ts";
 import { restoredName } from "./restored-name.ts";

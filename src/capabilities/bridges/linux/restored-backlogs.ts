@@ -4,13 +4,13 @@
  */
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { listDirectory } from "../../../agent/volumes/path-exists.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { Semaphore } from "../../../lib/semaphore.ts";
-import { FileDisk } from "../../../platform/disk/file-disk.ts";
-import { systemRandom } from "../../../platform/host/system-clock.ts";
-import { syncDirectory } from "../../../platform/host/write-durably.ts";
-import type { BridgeFigures } from "../../../protocol/telemetry/bridge-figures.ts";
+import { listDirectory } from "#agent/volumes/path-exists.ts";
+import type { Clock } from "#lib/clock.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import { FileDisk } from "#platform/disk/file-disk.ts";
+import { systemRandom } from "#platform/host/system-clock.ts";
+import { syncDirectory } from "#platform/host/write-durably.ts";
+import type { BridgeFigures } from "#protocol/telemetry/bridge-figures.ts";
 import { ArrivalClock } from "../board/arrival-clock.ts";
 import { Deadline } from "../board/deadline.ts";
 import type { Forwarder } from "../board/forwarder.ts";

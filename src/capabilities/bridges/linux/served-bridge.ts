@@ -1,17 +1,17 @@
 /** One bridge that runs on this board, with the board's pods, Services and events. */
 
 import { networkInterfaces } from "node:os";
-import { freeSpaceOf } from "../../../agent/disk/free-space.ts";
-import type { ExtensionHost } from "../../../agent/extension.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import { podIsolation } from "../../../api/rules/network-policy/pod-isolation.ts";
-import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import type { Endpoint } from "../../../lib/endpoint.ts";
-import type { Feed } from "../../../lib/feed.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import type { BoardPartContext } from "../../../platform/board/board-part.ts";
-import type { BridgeFigures } from "../../../protocol/telemetry/bridge-figures.ts";
+import { freeSpaceOf } from "#agent/disk/free-space.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { podIsolation } from "#api/rules/network-policy/pod-isolation.ts";
+import { serviceRangeOf } from "#api/services/service-range.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
+import type { Feed } from "#lib/feed.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { BoardPartContext } from "#platform/board/board-part.ts";
+import type { BridgeFigures } from "#protocol/telemetry/bridge-figures.ts";
 import type { ForwarderSettings } from "../board/forwarder.ts";
 import { buildForwarderSettings } from "../board/forwarder-settings.ts";
 import { type DestinationSources, resolveDestination } from "../board/resolve-destination.ts";

@@ -1,12 +1,12 @@
 /** Adds Compose's annotations to the agent: the user, settings and mounts of a container, and the contents of claims. */
 
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import type { ChangedMounts, StartingContainer } from "../../../agent/pod/pod-hooks.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { readEarlierFormName } from "../../../api/rules/applications/earlier-form.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import type { ChangedMounts, StartingContainer } from "#agent/pod/pod-hooks.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { readEarlierFormName } from "#api/rules/applications/earlier-form.ts";
+import { ownValue } from "#lib/own-value.ts";
 import {
   copyAnnotation,
   engineSettingsKey,

@@ -1,12 +1,12 @@
 /** Applies the annotations of `contract/pod-names.ts` to the fields from which the agent writes a pod's files in /etc. */
 
-import { resolveFieldRef } from "../../../agent/pod/downward-api.ts";
-import { expandVariables } from "../../../agent/pod/expand.ts";
-import { podHostname } from "../../../agent/pod/pod-files.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { BoardService } from "../../../api/services/board-service.ts";
-import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "../../../api/services/cluster-dns.ts";
-import { isAddress } from "../../../lib/resolv-conf.ts";
+import { resolveFieldRef } from "#agent/pod/downward-api.ts";
+import { expandVariables } from "#agent/pod/expand.ts";
+import { podHostname } from "#agent/pod/pod-files.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "#api/services/cluster-dns.ts";
+import { isAddress } from "#lib/resolv-conf.ts";
 import { annotationItems, listServiceAliases } from "../contract/annotations.ts";
 import { listServiceNames } from "../contract/networks.ts";
 import { hasPodField, podFieldPaths } from "../contract/pod-fields.ts";

@@ -1,15 +1,15 @@
 /** Fills claims with the files that a pod's annotations request. The module is imported when first needed. */
 
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import { volumeImageSource } from "../../../agent/pod/pod-image.ts";
-import { podFieldValues, volumeContext } from "../../../agent/pod/pod-mounts.ts";
-import { configError } from "../../../agent/pod/step-error.ts";
-import { prepareVolume } from "../../../agent/volumes/prepare-volume.ts";
-import type { Container } from "../../../api/kinds/container.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { Volume } from "../../../api/kinds/volume.ts";
-import { claimOfVolume } from "../../../api/pod-claims.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { volumeImageSource } from "#agent/pod/pod-image.ts";
+import { podFieldValues, volumeContext } from "#agent/pod/pod-mounts.ts";
+import { configError } from "#agent/pod/step-error.ts";
+import { prepareVolume } from "#agent/volumes/prepare-volume.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { claimOfVolume } from "#api/pod-claims.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { annotationItems, copyAnnotation, fillAnnotation } from "../contract/annotations.ts";
 import { fileAccessAnnotation } from "../contract/mount-settings.ts";
 import { copyFiles } from "./copy-files.ts";

@@ -3,16 +3,16 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import { findLatestContainer, type ObservedPod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
-import type { ContainerVerdict, ContainerVerdicts } from "../../../agent/pod/plan.ts";
-import { podDirectory } from "../../../agent/pod/pod-mounts.ts";
-import { makeDirectories } from "../../../agent/volumes/make-path.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { stoppedByOrder } from "../../../api/kinds/pod-disruption.ts";
-import { type ContainerOrder, containerOrderAnnotation } from "../../../api/rules/container-order.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { findLatestContainer, type ObservedPod, type PodContainer } from "#agent/pod/observed-pod.ts";
+import type { ContainerVerdict, ContainerVerdicts } from "#agent/pod/plan.ts";
+import { podDirectory } from "#agent/pod/pod-mounts.ts";
+import { makeDirectories } from "#agent/volumes/make-path.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { stoppedByOrder } from "#api/kinds/pod-disruption.ts";
+import { type ContainerOrder, containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { messageOf } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { findContainerLifecycle, lifecycleAnnotation } from "../contract/lifecycle.ts";
 
 const recordSchema = z.object({

@@ -18,12 +18,12 @@ import {
   symlink,
 } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
-import { descriptorPath, openWithoutFollowing } from "../../../agent/volumes/held-path.ts";
-import { openSubPath } from "../../../agent/volumes/open-sub-path.ts";
-import { failedMountError } from "../../../agent/volumes/volume-files.ts";
-import { ignoreMissing, messageOf } from "../../../lib/errors.ts";
-import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import { descriptorPath, openWithoutFollowing } from "#agent/volumes/held-path.ts";
+import { openSubPath } from "#agent/volumes/open-sub-path.ts";
+import { failedMountError } from "#agent/volumes/volume-files.ts";
+import { ignoreMissing, messageOf } from "#lib/errors.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { type FileAccess, filePartSuffix } from "../contract/mount-settings.ts";
 
 /** A directory with one symlink per path, whose target describes what was last copied. Reading a link needs no `open`. */

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
-import { convertToPod } from "../../../../test/support/capabilities/compose/contract/converted.ts";
-import { label } from "../../../agent/pod/observed-pod.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { convertToPod } from "#test/support/capabilities/compose/contract/converted.ts";
 
 it("gives a Compose service only the variables for the API that it sets itself", async () => {
   const bench = await agentBench({ images: ["plain"] });

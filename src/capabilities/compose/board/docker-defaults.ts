@@ -1,13 +1,13 @@
 /** Gives the containers of Compose services Docker's defaults, where those of Kubernetes differ. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { ContainerAdditions } from "../../../agent/pod/container-spec.ts";
-import { podDirectory } from "../../../agent/pod/pod-mounts.ts";
-import { serviceVariables } from "../../../agent/pod/service-environment.ts";
-import type { RuntimeContainerSpec, RuntimeMount } from "../../../agent/ports/runtime.ts";
-import type { Container } from "../../../api/kinds/container.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import type { ContainerAdditions } from "#agent/pod/container-spec.ts";
+import { podDirectory } from "#agent/pod/pod-mounts.ts";
+import { serviceVariables } from "#agent/pod/service-environment.ts";
+import type { RuntimeContainerSpec, RuntimeMount } from "#agent/ports/runtime.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import { lifecycleAnnotation } from "../contract/lifecycle.ts";
 
 export function addDockerDefaults(pod: Pod, container: Container, additions: ContainerAdditions): ContainerAdditions {

@@ -1,8 +1,8 @@
 /** Applies the engine settings that a pod's annotation has for one of its containers. */
-import type { ContainerAdditions } from "../../../agent/pod/container-spec.ts";
-import { configError } from "../../../agent/pod/step-error.ts";
-import type { RuntimeContainerSpec } from "../../../agent/ports/runtime.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
+import type { ContainerAdditions } from "#agent/pod/container-spec.ts";
+import { configError } from "#agent/pod/step-error.ts";
+import type { RuntimeContainerSpec } from "#agent/ports/runtime.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import {
   type EngineSettings,
   engineSettingsAnnotation,

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import type { Archiver } from "../../../agent/ports/files.ts";
+import type { Archiver } from "#agent/ports/files.ts";
 import { fillVolume } from "./fill-volume.ts";
 
 let home: string;

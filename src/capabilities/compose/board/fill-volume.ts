@@ -2,14 +2,14 @@
 // biome-ignore lint/style/noRestrictedImports: removes only an image's files, beside the volume
 import { chmod, chown, link, lstat, open, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { Archiver } from "../../../agent/ports/files.ts";
-import { NoSuchPathError } from "../../../agent/ports/runtime.ts";
-import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
-import { pathExists } from "../../../agent/volumes/path-exists.ts";
-import { failedMountError } from "../../../agent/volumes/volume-files.ts";
-import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
-import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
-import { incomingPrefix } from "../../volumes/contract/directory-names.ts";
+import type { Archiver } from "#agent/ports/files.ts";
+import { NoSuchPathError } from "#agent/ports/runtime.ts";
+import { makeDirectory, siblingPath } from "#agent/volumes/make-path.ts";
+import { pathExists } from "#agent/volumes/path-exists.ts";
+import { failedMountError } from "#agent/volumes/volume-files.ts";
+import { incomingPrefix } from "#capabilities/volumes/contract/directory-names.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
 
 /** One lock per volume, because several pods may share a volume. */
 const volumeLocks = new KeyedMutex();

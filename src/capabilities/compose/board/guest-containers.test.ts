@@ -1,13 +1,13 @@
 /** A service in the network of another project's VPN, on a real agent with a simulated engine. */
 
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
-import { makeService } from "../../../../test/support/client/objects.ts";
-import { passTime } from "../../../../test/support/lib/pass-time.ts";
-import { label } from "../../../agent/pod/observed-pod.ts";
-import { containerOrderAnnotation } from "../../../api/rules/container-order.ts";
-import { apiObject } from "../../../protocol/board-link.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { apiObject } from "#protocol/board-link.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { makeService } from "#test/support/client/objects.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
 import { appNameLabel, networkOfAnnotation } from "../contract/annotations.ts";
 import { lifecycleAnnotation } from "../contract/lifecycle.ts";
 import { networkGrant, networkRequest } from "../contract/networks.ts";

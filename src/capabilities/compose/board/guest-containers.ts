@@ -1,14 +1,14 @@
 /** Decides when the containers of a guest run, and gives them the network of its host. */
 
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { ContainerAdditions } from "../../../agent/pod/container-spec.ts";
-import { label, type ObservedPod } from "../../../agent/pod/observed-pod.ts";
-import type { ContainerVerdict, ContainerVerdicts } from "../../../agent/pod/plan.ts";
-import type { ChangedMounts, StartingContainer } from "../../../agent/pod/pod-hooks.ts";
-import { podDirectory } from "../../../agent/pod/pod-mounts.ts";
-import { StepError } from "../../../agent/pod/step-error.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { hasStopOrder } from "../../../api/rules/container-order.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import type { ContainerAdditions } from "#agent/pod/container-spec.ts";
+import { label, type ObservedPod } from "#agent/pod/observed-pod.ts";
+import type { ContainerVerdict, ContainerVerdicts } from "#agent/pod/plan.ts";
+import type { ChangedMounts, StartingContainer } from "#agent/pod/pod-hooks.ts";
+import { podDirectory } from "#agent/pod/pod-mounts.ts";
+import { StepError } from "#agent/pod/step-error.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
 import { appNameLabel, networkOfAnnotation } from "../contract/annotations.ts";
 import { readMembership } from "../contract/networks.ts";
 

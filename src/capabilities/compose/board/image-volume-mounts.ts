@@ -1,17 +1,17 @@
 /** Preserves the data that a Compose service writes to its image's `VOLUME`s. Imported when first needed. */
 
 import { join } from "node:path";
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import { findLatestContainer, label, observePod } from "../../../agent/pod/observed-pod.ts";
-import { volumeImageSource } from "../../../agent/pod/pod-image.ts";
-import { podDirectory } from "../../../agent/pod/pod-mounts.ts";
-import { StepError } from "../../../agent/pod/step-error.ts";
-import type { EngineImage, RuntimeMount } from "../../../agent/ports/runtime.ts";
-import { makeDirectory } from "../../../agent/volumes/make-path.ts";
-import { pathExists } from "../../../agent/volumes/path-exists.ts";
-import type { Container } from "../../../api/kinds/container.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { findLatestContainer, label, observePod } from "#agent/pod/observed-pod.ts";
+import { volumeImageSource } from "#agent/pod/pod-image.ts";
+import { podDirectory } from "#agent/pod/pod-mounts.ts";
+import { StepError } from "#agent/pod/step-error.ts";
+import type { EngineImage, RuntimeMount } from "#agent/ports/runtime.ts";
+import { makeDirectory } from "#agent/volumes/make-path.ts";
+import { pathExists } from "#agent/volumes/path-exists.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import {
   imageVolumePrefix,
   imageVolumesAnnotation,

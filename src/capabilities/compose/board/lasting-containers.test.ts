@@ -1,13 +1,13 @@
 /** How long the container of a Compose service lasts, on a real agent with a simulated engine. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
-import { convertToPod } from "../../../../test/support/capabilities/compose/contract/converted.ts";
-import { passTime } from "../../../../test/support/lib/pass-time.ts";
-import { label } from "../../../agent/pod/observed-pod.ts";
-import type { RuntimeContainerSpec } from "../../../agent/ports/runtime.ts";
-import { boardRestartsOf, containersKeptCondition } from "../../../api/kinds/pod-disruption.ts";
-import { type ContainerOrder, containerOrderAnnotation } from "../../../api/rules/container-order.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import type { RuntimeContainerSpec } from "#agent/ports/runtime.ts";
+import { boardRestartsOf, containersKeptCondition } from "#api/kinds/pod-disruption.ts";
+import { type ContainerOrder, containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { convertToPod } from "#test/support/capabilities/compose/contract/converted.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
 
 let bench: AgentBench;
 let canStart: (spec: RuntimeContainerSpec) => boolean;

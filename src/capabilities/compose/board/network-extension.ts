@@ -1,9 +1,9 @@
 /** Runs the containers of a pod with `network_mode: container:` in the network of another pod, its host. */
 
-import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { stoppedByOrder } from "../../../api/kinds/pod-disruption.ts";
-import { isPodReady } from "../../../api/kinds/pod-state.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { stoppedByOrder } from "#api/kinds/pod-disruption.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
 import { networkOfAnnotation } from "../contract/annotations.ts";
 import type { Sandboxes } from "./guest-containers.ts";
 

@@ -1,9 +1,9 @@
 /** Gives pods the names of `contract/pod-names.ts`, and updates their `/etc/hosts` when an address in it changes. */
 
-import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import { writeHostsFile } from "../../../agent/pod/pod-steps.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import { writeHostsFile } from "#agent/pod/pod-steps.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { messageOf } from "#lib/errors.ts";
 import { nameServersAnnotation, podNameAnnotations } from "../contract/pod-names.ts";
 import { changePodNames } from "./change-pod-names.ts";
 

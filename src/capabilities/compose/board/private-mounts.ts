@@ -1,15 +1,15 @@
 /** Replaces volumes by file systems in memory that belong to one run of a container: for `tmpfs`, and for files with owners. */
 import { join } from "node:path";
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { ChangedMounts } from "../../../agent/pod/pod-hooks.ts";
-import { podDirectory } from "../../../agent/pod/pod-mounts.ts";
-import type { RuntimeMount } from "../../../agent/ports/runtime.ts";
-import { makeDirectories, makeDirectory } from "../../../agent/volumes/make-path.ts";
-import { subPathNames } from "../../../agent/volumes/open-sub-path.ts";
-import type { Container, VolumeMount } from "../../../api/kinds/container.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { quantityValue } from "../../../api/meta/quantity.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import type { ChangedMounts } from "#agent/pod/pod-hooks.ts";
+import { podDirectory } from "#agent/pod/pod-mounts.ts";
+import type { RuntimeMount } from "#agent/ports/runtime.ts";
+import { makeDirectories, makeDirectory } from "#agent/volumes/make-path.ts";
+import { subPathNames } from "#agent/volumes/open-sub-path.ts";
+import type { Container, VolumeMount } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { fileAccessAnnotation, tmpfsOptionsAnnotation } from "../contract/mount-settings.ts";
 import { isFileVolume, prepareNamedVolume } from "./claim-contents.ts";
 import { copyFiles } from "./copy-files.ts";

@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
-import { converted, convertToPod } from "../../../../test/support/capabilities/compose/contract/converted.ts";
+import { agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { converted, convertToPod } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const kiosk = (source: string, bind: string) =>
   `services: {kiosk: {image: kiosk, deploy: {mode: global}, volumes: [{type: bind, source: "${source}", target: /wayland-0, bind: {${bind}}}]}}`;

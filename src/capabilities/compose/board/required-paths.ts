@@ -1,10 +1,10 @@
 /** Holds a pod back until the paths exist that its board must not create, such as the socket of a desktop session. */
 import { stat } from "node:fs/promises";
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import { requireResponsive } from "../../../agent/volumes/host-path.ts";
-import { failedMountError } from "../../../agent/volumes/volume-files.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { describeMissingPath } from "../../../api/rules/missing-path.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { requireResponsive } from "#agent/volumes/host-path.ts";
+import { failedMountError } from "#agent/volumes/volume-files.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { describeMissingPath } from "#api/rules/missing-path.ts";
 import { annotationItems, requiredPathsAnnotation } from "../contract/annotations.ts";
 
 /** Throws `StepError` (`FailedMount`) for the first missing path. A path may be of any type. */

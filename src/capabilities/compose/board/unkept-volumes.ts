@@ -1,8 +1,8 @@
 /** Finds the `VOLUME`s of a pod's images that no claim backs, for the pod's condition. */
 
-import { findLatestContainer, type ObservedPod } from "../../../agent/pod/observed-pod.ts";
-import type { Runtime } from "../../../agent/ports/runtime.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
+import { findLatestContainer, type ObservedPod } from "#agent/pod/observed-pod.ts";
+import type { Runtime } from "#agent/ports/runtime.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import { type ImageVolume, unmountedVolumePaths } from "../contract/image-volumes.ts";
 
 export class UnkeptVolumes {

@@ -1,6 +1,6 @@
-import { configError } from "../../../agent/pod/step-error.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { JsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { configError } from "#agent/pod/step-error.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { JsonAnnotation } from "#api/meta/json-annotation.ts";
 
 /** Returns undefined if the annotation is absent. Throws `StepError` if it is invalid, so that no container runs without it. */
 export function readValidAnnotation<T, Written>(pod: Pod, annotation: JsonAnnotation<T, Written>): T | undefined {

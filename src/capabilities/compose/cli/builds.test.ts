@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import { changeFiles } from "../../../../test/support/git-server.ts";
-import { fullImageName } from "../../../api/rules/images/image-name.ts";
-import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
+import { fullImageName } from "#api/rules/images/image-name.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { changeFiles } from "#test/support/git-server.ts";
 
 const file = `name: cold
 services:

@@ -1,7 +1,7 @@
 /** Lets `apply`, `diff` and `delete` read Compose files beside manifests. The converter is loaded for the first project. */
-import type { CliActions } from "../../../cli/cli-actions.ts";
-import type { Batch, BatchFlags, InputFormat } from "../../../cli/objects/input-format.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { CliActions } from "#cli/cli-actions.ts";
+import type { Batch, BatchFlags, InputFormat } from "#cli/objects/input-format.ts";
+import { UsageError } from "#lib/errors.ts";
 import { addComposeOptions, type ComposeActions } from "./compose-options.ts";
 import { readInput } from "./read-input.ts";
 

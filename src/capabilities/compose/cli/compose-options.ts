@@ -1,13 +1,13 @@
 /** The options and actions of commands that take Compose files. */
 
 import type { Command } from "commander";
-import type { AgeKeys } from "../../../api-machinery/sops/data-key.ts";
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import type { ApplyStep } from "../../../cli/objects/input-format.ts";
-import type { PlaceFlags } from "../../../cli/objects/object-options.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { nameParser } from "../../../cli/option-values.ts";
+import type { AgeKeys } from "#api-machinery/sops/data-key.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
+import type { ApplyStep } from "#cli/objects/input-format.ts";
+import type { PlaceFlags } from "#cli/objects/object-options.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { nameParser } from "#cli/option-values.ts";
 
 export interface ComposeFlags extends PlaceFlags {
   readonly projectName?: string;

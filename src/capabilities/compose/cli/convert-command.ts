@@ -1,10 +1,10 @@
 /** `bramble convert`: prints the manifests of a Compose project, without a fleet. */
 
 import type { Command } from "commander";
-import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
-import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
+import type { CliActions, CliContext } from "#cli/cli-actions.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { UsageError } from "#lib/errors.ts";
 import { withoutSecretHashes } from "../contract/salt-content.ts";
 import { addComposeOptions, type ComposeActions, type ComposeFlags } from "./compose-options.ts";
 import { readInput } from "./read-input.ts";

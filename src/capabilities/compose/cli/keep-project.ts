@@ -1,6 +1,6 @@
 /** Finds the Secret that keeps a project's applied file. */
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { nameKeptSecret } from "../contract/annotations.ts";
 import { fetchLiveObjects } from "../contract/apply/live-objects.ts";
 import { readKeptProject } from "../contract/kept-project.ts";

@@ -1,8 +1,8 @@
 /** Sorts the files of a command into manifests and Compose projects. */
 
 import { dirname, join, relative, sep } from "node:path";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { FileDecrypter } from "#api-machinery/sops/file-decrypter.ts";
 import {
   decryptAndParse,
   isTooLargeForManifest,
@@ -11,8 +11,8 @@ import {
   readManifestFile,
   requirePaths,
   shownPath,
-} from "../../../cli/objects/manifests.ts";
-import { UsageError } from "../../../lib/errors.ts";
+} from "#cli/objects/manifests.ts";
+import { UsageError } from "#lib/errors.ts";
 import { composeFileNames, hasManifestKeys, isComposeFile } from "../contract/is-compose.ts";
 import type { ComposeActions } from "./compose-options.ts";
 

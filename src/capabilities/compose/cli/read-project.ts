@@ -3,9 +3,9 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { cwd, env, platform } from "node:process";
-import { type DecryptNow, FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
-import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { type DecryptNow, FileDecrypter } from "#api-machinery/sops/file-decrypter.ts";
+import type { CliActions, CliContext } from "#cli/cli-actions.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { FleetOptions, ProjectSource } from "../contract/apply/plan-project.ts";
 import { type Converted, convertProject } from "../contract/convert/convert-project.ts";
 import { type Build, listUsedBuiltImages, readBuildSettings } from "../contract/convert/image.ts";

@@ -1,17 +1,17 @@
 /** Prepares a Compose project for `apply`, `diff` and `delete`, which then treat its objects like any others. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { fullImageName } from "../../../api/rules/images/image-name.ts";
-import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import { withoutServerWarnings } from "../../../api/typed-requests.ts";
-import type { CliActions } from "../../../cli/cli-actions.ts";
-import type { Batch } from "../../../cli/objects/input-format.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { loadedImageResource } from "../../images/contract/loaded-image.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { fullImageName } from "#api/rules/images/image-name.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import { withoutServerWarnings } from "#api/typed-requests.ts";
+import { loadedImageResource } from "#capabilities/images/contract/loaded-image.ts";
+import type { CliActions } from "#cli/cli-actions.ts";
+import type { Batch } from "#cli/objects/input-format.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { withSalt } from "../contract/apply/choose-salt.ts";
 import { fetchLiveObjects } from "../contract/apply/live-objects.ts";
 import { nameServices, planProject } from "../contract/apply/plan-project.ts";

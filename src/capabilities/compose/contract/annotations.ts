@@ -1,6 +1,6 @@
 /** Annotations for Compose features that Kubernetes lacks. Any manifest may use them. */
-import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 export interface Annotated {
   readonly annotations?: Readonly<Record<string, string>> | undefined;

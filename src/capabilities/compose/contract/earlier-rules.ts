@@ -1,5 +1,5 @@
 /** Finds the services that an earlier release has converted. The same file may behave otherwise under today's rules. */
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { type DataWorkload, parseWorkloads } from "./workload-data.ts";
 
 /** On a project's workloads and claims: the version of the rules by which its file was converted. 0.6.0 wrote none. */

@@ -1,6 +1,6 @@
 /** Settings of a container that Docker and Podman have, and Kubernetes lacks. */
 import { z } from "zod";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import { engineSettingsKey } from "./annotations.ts";
 
 /** Engines keep these limits low, because higher ones take memory or CPU time from the whole board. */

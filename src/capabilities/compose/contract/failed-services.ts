@@ -1,6 +1,6 @@
 /** Finds the services that an apply starts again, as `docker compose up` does. */
 import { z } from "zod";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { appNameLabel } from "./annotations.ts";
 import { lifecycleAnnotation } from "./lifecycle.ts";
 import { readProjectLabel } from "./workload-data.ts";

@@ -4,12 +4,12 @@
  */
 
 import { z } from "zod";
-import type { Container } from "../../../api/kinds/container.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { type AnnotatedObject, defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { toShellWord } from "../../../lib/quote-for-shell.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { type AnnotatedObject, defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { toShellWord } from "#lib/quote-for-shell.ts";
 
 /**
  * On a pod, from the leader. With `claims`, a container's first start waits until each VOLUME has a mount. With `pod`, the

@@ -1,5 +1,5 @@
 /** Distinguishes Compose files from manifests without loading the converter. */
-import { decodeLeniently } from "../../../lib/text-of-bytes.ts";
+import { decodeLeniently } from "#lib/text-of-bytes.ts";
 
 /** The default file names, in the order in which Docker Compose tries them. */
 export const composeFileNames = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];

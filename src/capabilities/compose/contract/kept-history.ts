@@ -1,12 +1,12 @@
 /** What the Secret of a project keeps for an undo: the files before the last change, and the templates that were applied. */
 import { z } from "zod";
-import { base64OfText, textOfBase64 } from "../../../api/meta/base64.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { digestTemplate } from "../../../api/rules/template-essence.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { stampAnnotation } from "../../rollouts/contract/values/stamped-copies.ts";
+import { base64OfText, textOfBase64 } from "#api/meta/base64.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { digestTemplate } from "#api/rules/template-essence.ts";
+import { stampAnnotation } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 /** The field manager of the Secret and its record. It is one of its own, so that `apply --prune` never deletes them. */
 export const keptFilesManager = "bramble-compose";

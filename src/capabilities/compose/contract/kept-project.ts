@@ -4,14 +4,14 @@
  */
 
 import { z } from "zod";
-import { pathOfObject } from "../../../api/api-path.ts";
-import { base64OfBytes, base64OfText, bytesOfBase64, textOfBase64 } from "../../../api/meta/base64.ts";
-import { applyObject } from "../../../api/requests/apply-object.ts";
-import { findObject, listObjects } from "../../../api/requests/plain-objects.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { httpStatus, ignoreStatus, type SendRequest } from "../../../api/send-request.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import { pathOfObject } from "#api/api-path.ts";
+import { base64OfBytes, base64OfText, bytesOfBase64, textOfBase64 } from "#api/meta/base64.ts";
+import { applyObject } from "#api/requests/apply-object.ts";
+import { findObject, listObjects } from "#api/requests/plain-objects.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { keptSecretType, nameKeptSecret, projectLabel } from "./annotations.ts";
 import type { ConvertOptions } from "./convert/conversion.ts";
 import { addHistory, hasSameFiles, keptFilesManager } from "./kept-history.ts";

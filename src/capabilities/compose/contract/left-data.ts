@@ -1,6 +1,6 @@
 /** Finds data that a Compose project's services no longer mount after an apply. The data stays, but is unused. */
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { namePerBoardClaim } from "../../../api/rules/volumes/per-board-claims.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { namePerBoardClaim } from "#api/rules/volumes/per-board-claims.ts";
 import { appNameLabel } from "./annotations.ts";
 import { normalizePath, readImageVolumeRecord } from "./image-volumes.ts";
 import { type DataWorkload, isClaimObject, parseWorkloads, readProjectLabel } from "./workload-data.ts";

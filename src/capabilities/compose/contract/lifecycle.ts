@@ -1,7 +1,7 @@
 /** How the containers of a Compose service start, restart and stop, where Kubernetes has no field for it. */
 import { z } from "zod";
-import { type AnnotatedObject, defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import { type AnnotatedObject, defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 export const dependencyStates = ["started", "healthy", "completed"] as const;
 export type DependencyState = (typeof dependencyStates)[number];

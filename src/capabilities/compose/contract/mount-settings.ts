@@ -1,6 +1,6 @@
 /** Owners, modes and options of a pod's volumes, which Kubernetes has no fields for. */
 import { z } from "zod";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import { fileAccessKey, tmpfsOptionsKey } from "./annotations.ts";
 
 const owner = z.string().regex(/^\d{1,10}:\d{1,10}$/);

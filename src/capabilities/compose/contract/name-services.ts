@@ -3,10 +3,10 @@
  * if another project has its name. It keeps that name while it has a workload, or a claim for an image's VOLUME.
  */
 
-import { projectNameFromKey } from "../../../api/rules/applications/application-ref.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { hashName } from "../../../lib/hash-name.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { hashName } from "#lib/hash-name.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { appNameLabel } from "./annotations.ts";
 import { type ServiceNames, toKubernetesName } from "./convert/conversion.ts";
 import {

@@ -1,9 +1,9 @@
 /** How Services record the Compose networks of their pods, for the API server, the leader and the boards. */
 import { z } from "zod";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import type { BoardService } from "../../../api/services/board-service.ts";
-import { rankEndpoints } from "../../../api/services/usable-endpoints.ts";
-import { hashName } from "../../../lib/hash-name.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { rankEndpoints } from "#api/services/usable-endpoints.ts";
+import { hashName } from "#lib/hash-name.ts";
 import { type Annotated, networksAnnotation } from "./annotations.ts";
 import { formatSiblingDomain, readSiblingGroups } from "./siblings.ts";
 

@@ -1,6 +1,6 @@
 /** Messages about a Compose file, each with its file and line. */
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 
 /** Where the parts of a text come from, apart from the Compose file's plain text. */
 export interface Secrecy {

@@ -1,9 +1,9 @@
 /** Tells where an earlier release has left a project's values and files outside Secrets, and how to end that. */
 
 import { z } from "zod";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import { toShellWord } from "../../../lib/quote-for-shell.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import { toShellWord } from "#lib/quote-for-shell.ts";
 import { readRules, secretValuesRules } from "./earlier-rules.ts";
 import { isSaltedTemplate } from "./salt-content.ts";
 import { type DataWorkload, parseWorkloads } from "./workload-data.ts";

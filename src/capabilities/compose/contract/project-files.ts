@@ -1,5 +1,5 @@
 /** The files of a project, as the command line, the dashboard and a ManifestSource each provide them. */
-import { isWithin } from "../../../lib/is-within.ts";
+import { isWithin } from "#lib/is-within.ts";
 
 export interface PathAccess {
   /** The permission bits, such as `0o644`. */

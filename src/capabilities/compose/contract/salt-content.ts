@@ -4,10 +4,10 @@
  */
 
 import { z } from "zod";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { contentAnnotation } from "../../rollouts/contract/annotations.ts";
-import { restartAnnotation } from "../../rollouts/contract/values/variant.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { contentAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { restartAnnotation } from "#capabilities/rollouts/contract/values/variant.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import { appNameLabel, saltAnnotation } from "./annotations.ts";
 import { restartsWithAnnotation } from "./lifecycle.ts";
 import { readProjectLabel } from "./workload-data.ts";

@@ -1,5 +1,5 @@
 /** Tells a second project with the same name from a new version of the project that is applied. */
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { baseName, parentFolder } from "./project-files.ts";
 import { parseWorkloads, readProjectLabel } from "./workload-data.ts";
 

@@ -3,10 +3,10 @@
  * A project keeps that name unless another project has it, and never abandons a claim that its services use.
  */
 
-import { projectNameFromKey } from "../../../api/rules/applications/application-ref.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { perBoardVolumeOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { hashName } from "../../../lib/hash-name.ts";
+import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
+import { hashName } from "#lib/hash-name.ts";
 import { type Annotated, annotationItems } from "./annotations.ts";
 import { type DataWorkload, isClaimObject, parseWorkloads, readProjectLabel, renameClaims } from "./workload-data.ts";
 

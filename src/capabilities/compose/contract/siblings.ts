@@ -3,8 +3,8 @@
  * with those names, which comes first in its search list.
  */
 import { z } from "zod";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import { hashName } from "../../../lib/hash-name.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { hashName } from "#lib/hash-name.ts";
 import type { Annotated } from "./annotations.ts";
 
 /** Each name of each caller is a DNS record on every board. */

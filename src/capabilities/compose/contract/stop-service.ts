@@ -1,7 +1,7 @@
 /** Stops a workload in the way that loses the least. */
-import { orderContainers, setStopped } from "../../../api/requests/steer-workload.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import type { SendRequest } from "../../../api/send-request.ts";
+import { orderContainers, setStopped } from "#api/requests/steer-workload.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { SendRequest } from "#api/send-request.ts";
 import { lifecycleAnnotation } from "./lifecycle.ts";
 
 /** Whether the workload is a Compose service whose containers stop and start within their pods. */

@@ -3,13 +3,13 @@
  * Secret, so the record is on the Namespace: whoever may change that can also lift Pod Security.
  */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import { findObject, mergePatch } from "../../../api/requests/plain-objects.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { httpStatus, ignoreStatus, type SendRequest } from "../../../api/send-request.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { apiPath } from "#api/api-path.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { findObject, mergePatch } from "#api/requests/plain-objects.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { keptFilesManager, listKeptFiles } from "./kept-history.ts";
 import { hashWithSalt } from "./salt-content.ts";
 

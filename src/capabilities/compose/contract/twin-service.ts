@@ -1,8 +1,8 @@
 /** Finds the service that a renamed project would run a second time, on the same files. That destroys a database. */
 
-import { projectNameFromKey } from "../../../api/rules/applications/application-ref.ts";
-import { repositoryOf } from "../../../api/rules/images/image-name.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
+import { repositoryOf } from "#api/rules/images/image-name.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { type DataWorkload, parseWorkloads } from "./workload-data.ts";
 
 interface Twin {

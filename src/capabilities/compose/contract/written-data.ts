@@ -1,8 +1,8 @@
 /** Names the lasting data that a pod writes, so that the converter and the leader agree on which services share some. */
-import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
-import type { Volume } from "../../../api/kinds/volume.ts";
-import { listWrittenData } from "../../../api/rules/one-writer.ts";
-import { listCommonData } from "../../volumes/contract/written-data.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { listWrittenData } from "#api/rules/one-writer.ts";
+import { listCommonData } from "#capabilities/volumes/contract/written-data.ts";
 import { imageVolumePrefix } from "./image-volumes.ts";
 
 /** Leaves out the claims of an image's `VOLUME`s. The leader adds them, and gives each to one service and its borrowers. */

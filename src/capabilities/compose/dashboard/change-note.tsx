@@ -1,7 +1,7 @@
 /** Says what the next apply of a Compose project does with a change of its service. */
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { fetchProject } from "./project-section.tsx";
 
 /** Renders nothing for other workloads. For a project from git, the form has a warning of its own. */

@@ -1,6 +1,6 @@
 /** The editor accepts Compose files, and edits the applied ones. The converter is loaded only when the text is one. */
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
 import { nameKeptSecret, projectLabel } from "../contract/annotations.ts";
 
 const ProjectSection = onDemand(() => import("./project-section.tsx").then((code) => code.ProjectSection));

@@ -1,15 +1,15 @@
 /** Plans the apply of a pasted or edited Compose file, and places its messages at their lines. Loaded only for Compose text. */
 
-import { apiPath } from "../../../api/api-path.ts";
-import { deleteObject, readObject } from "../../../api/requests/plain-objects.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import type { Files, Project, ReopenedProject } from "../../../dashboard/extension.tsx";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { type Manifest, ManifestError } from "../../../dashboard/link/read-manifests.ts";
-import { openRequestSession } from "../../../dashboard/link/request-session.ts";
-import type { ObjectPlace } from "../../../dashboard/routes.ts";
-import { seenNamespaces } from "../../../dashboard/store.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { apiPath } from "#api/api-path.ts";
+import { deleteObject, readObject } from "#api/requests/plain-objects.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { Files, Project, ReopenedProject } from "#dashboard/extension.tsx";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { type Manifest, ManifestError } from "#dashboard/link/read-manifests.ts";
+import { openRequestSession } from "#dashboard/link/request-session.ts";
+import type { ObjectPlace } from "#dashboard/routes.ts";
+import { seenNamespaces } from "#dashboard/store.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import { nameKeptSecret } from "../contract/annotations.ts";
 import { openProject } from "../contract/apply/apply-project.ts";
 import { borrowedRightsQuestion, findBorrowedRights, noBorrowedRights } from "../contract/apply/borrowed-rights.ts";

@@ -1,10 +1,10 @@
 /** Says where an earlier release has left the values of a Compose service outside Secrets. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import { plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+import { apiPath } from "#api/api-path.ts";
+import { plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { appNameLabel } from "../contract/annotations.ts";
 import { describeLeftValues, describePlainValues, leftKinds } from "../contract/plain-values.ts";
 import { parseWorkloads } from "../contract/workload-data.ts";

@@ -1,11 +1,11 @@
 /** The Compose project of a workload, with a link to the file that was applied. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+import { apiPath } from "#api/api-path.ts";
+import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { nameKeptSecret, projectLabel } from "../contract/annotations.ts";
 import { PlainValuesNote } from "./plain-values-note.tsx";
 

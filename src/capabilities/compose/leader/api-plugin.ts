@@ -1,7 +1,7 @@
 /** The additions of this capability to the API server. */
 
-import { containerOrderAnnotation } from "../../../api/rules/container-order.ts";
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
+import { containerOrderAnnotation } from "#api/rules/container-order.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
 import { networkRequest } from "../contract/networks.ts";
 import { containerWaitsFeature } from "./container-waits-feature.ts";
 import { fleetFilesFeatures } from "./fleet-files-features.ts";

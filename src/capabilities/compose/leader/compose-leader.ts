@@ -1,9 +1,9 @@
-import { nodeResource } from "../../../api/kinds/node.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
-import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { ControllerExtension } from "#controllers/controller-extension.ts";
+import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
 import { formerWritersPlugin } from "./former-writers.ts";
 import { ComposeServices } from "./image-volumes/compose-services.ts";
 import { imageVolumesController } from "./image-volumes/reconcile.ts";

@@ -1,11 +1,11 @@
 /** Gives boards the names and networks of Compose services. */
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { serviceResource } from "../../../api/kinds/service.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { allPortsAnnotation } from "../../../api/services/all-ports.ts";
-import type { SliceExtension } from "../../../boards/slice-extension.ts";
-import { oldAndNewObjects } from "../../../client/define-controller.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { allPortsAnnotation } from "#api/services/all-ports.ts";
+import type { SliceExtension } from "#boards/slice-extension.ts";
+import { oldAndNewObjects } from "#client/define-controller.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { aliasesAnnotation } from "../contract/annotations.ts";
 import { networkGrant, networkRequest, readMembership } from "../contract/networks.ts";
 import { readSiblingGroups, siblingNames } from "../contract/siblings.ts";

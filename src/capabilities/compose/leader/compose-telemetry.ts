@@ -1,13 +1,13 @@
 /** Reports pods that have data in an image's VOLUME without a claim, and says how to correct a project's port. */
 
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { isBoardClaim } from "../../../api/rules/applications/board-claim.ts";
-import { podOwner } from "../../../api/rules/pod-owner.ts";
-import { portTrouble, portTroubleId } from "../../../telemetry/attention/port-trouble.ts";
-import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { portTrouble, portTroubleId } from "#telemetry/attention/port-trouble.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 import { composeClaimSpec, projectLabel } from "../contract/annotations.ts";
 import { imageVolumesKeptCondition, startedWithoutClaims } from "../contract/image-volumes.ts";
 

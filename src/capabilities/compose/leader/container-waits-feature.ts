@@ -1,5 +1,5 @@
 /** An earlier release would start a VPN's clients before the tunnel is up, so admission refuses that or warns of it. */
-import type { Feature } from "../../../apiserver/admission/release-features.ts";
+import type { Feature } from "#apiserver/admission/release-features.ts";
 import { lifecycleAnnotation } from "../contract/lifecycle.ts";
 
 export const containerWaitsFeature: Feature = {

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { converted } from "../../../../test/support/capabilities/compose/contract/converted.ts";
-import { addedFeatures } from "../../../apiserver/admission/release-features.ts";
+import { addedFeatures } from "#apiserver/admission/release-features.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 import { fleetFilesFeatures } from "./fleet-files-features.ts";
 
 it.each([

@@ -1,8 +1,8 @@
 /** Boards of earlier releases ignore these annotations of a pod template, so admission refuses them or warns of them. */
 
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { perBoardClaimsAnnotation } from "../../../api/rules/volumes/per-board-claims.ts";
-import type { Feature } from "../../../apiserver/admission/release-features.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { perBoardClaimsAnnotation } from "#api/rules/volumes/per-board-claims.ts";
+import type { Feature } from "#apiserver/admission/release-features.ts";
 import { requiredPathsAnnotation } from "../contract/annotations.ts";
 import { hasPodField } from "../contract/pod-fields.ts";
 import { hostnameAnnotation } from "../contract/pod-names.ts";

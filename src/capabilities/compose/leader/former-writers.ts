@@ -2,19 +2,19 @@
  * Keeps the pod of a renamed service off its data until the pod with the old name is gone. An apply creates before it
  * prunes, and may be interrupted or not prune at all. Two servers on the same files destroy a database.
  */
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
-import type { Volume } from "../../../api/kinds/volume.ts";
-import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
-import { podOwner } from "../../../api/rules/pod-owner.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { watch } from "../../../client/define-controller.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { isPending } from "../../../scheduler/scheduler.ts";
-import type { SchedulerPlugin } from "../../../scheduler/scheduler-plugin.ts";
-import { describeVolume } from "../../volumes/contract/written-data.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { describeVolume } from "#capabilities/volumes/contract/written-data.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { watch } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { isPending } from "#scheduler/scheduler.ts";
+import type { SchedulerPlugin } from "#scheduler/scheduler-plugin.ts";
 import { appNameLabel } from "../contract/annotations.ts";
 import { lifecycleAnnotation } from "../contract/lifecycle.ts";
 import { listCommonVolumes, listWrittenVolumes } from "../contract/written-data.ts";

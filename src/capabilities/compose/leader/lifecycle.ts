@@ -1,18 +1,22 @@
 /** Copies the lifecycle annotation and the container order of a Compose service's workload to its pods. In the template, a change would be a rollout. */
 
-import { replicaSetResource } from "../../../api/kinds/apps/replica-set.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { containerOrderAnnotation, hasStopOrder } from "../../../api/rules/container-order.ts";
-import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
-import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
-import { type Controller, done, type Outcome } from "../../../client/controller.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { defineController, watch } from "../../../client/define-controller.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import { templateVersion } from "../../../controllers/deployment/template-text.ts";
-import { pausedAnnotation, readBooleanAnnotation, rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { containerOrderAnnotation, hasStopOrder } from "#api/rules/container-order.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import {
+  pausedAnnotation,
+  readBooleanAnnotation,
+  rolloutPolicyName,
+} from "#capabilities/rollouts/contract/annotations.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { templateVersion } from "#controllers/deployment/template-text.ts";
 import { lifecycleAnnotation } from "../contract/lifecycle.ts";
 import type { ComposeServices } from "./image-volumes/compose-services.ts";
 import { toComposeService, type Workload } from "./image-volumes/plan.ts";

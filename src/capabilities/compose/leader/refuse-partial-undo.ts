@@ -1,8 +1,8 @@
 /** Refuses the undo of one Compose service if it would leave today's variables and files in place, and so undo nothing of them. */
-import { ApiError } from "../../../api/api-error.ts";
-import { findGroup } from "../../../api/rules/applications/application-ref.ts";
-import type { MutatingStep } from "../../../apiserver/admission/admission.ts";
-import { contentAnnotation, wantsSafeRollouts } from "../../rollouts/contract/annotations.ts";
+import { ApiError } from "#api/api-error.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import type { MutatingStep } from "#apiserver/admission/admission.ts";
+import { contentAnnotation, wantsSafeRollouts } from "#capabilities/rollouts/contract/annotations.ts";
 import { readContentHash } from "../contract/salt-content.ts";
 
 /** Only an apply brings the Secrets that belong to a template's hash. A service with a policy keeps those of each revision. */

@@ -1,20 +1,20 @@
 /** Passes a service's order to restart on to its pods in turns, as an update would go. */
 
-import { lacksFeature } from "../../../api/declared-features.ts";
-import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { isPodActive, isPodReady } from "../../../api/kinds/pod-state.ts";
-import { resolvePercent } from "../../../api/meta/int-or-string.ts";
-import { containerOrderAnnotation, hasStopOrder } from "../../../api/rules/container-order.ts";
-import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
-import { type Controller, done, type Outcome } from "../../../client/controller.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { defineController, watch } from "../../../client/define-controller.ts";
-import { EventRecorder } from "../../../client/event-recorder.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import { PodWriter } from "../../../controllers/pod-writer.ts";
-import { evenIfBusyAnnotation, hasStopQuestion } from "../../rollouts/contract/busy/annotations.ts";
-import { stopRequest } from "../../rollouts/contract/busy/stop-request.ts";
+import { lacksFeature } from "#api/declared-features.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodActive, isPodReady } from "#api/kinds/pod-state.ts";
+import { resolvePercent } from "#api/meta/int-or-string.ts";
+import { containerOrderAnnotation, hasStopOrder } from "#api/rules/container-order.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { evenIfBusyAnnotation, hasStopQuestion } from "#capabilities/rollouts/contract/busy/annotations.ts";
+import { stopRequest } from "#capabilities/rollouts/contract/busy/stop-request.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { PodWriter } from "#controllers/pod-writer.ts";
 import type { ComposeServices } from "./image-volumes/compose-services.ts";
 import { toComposeService, type Workload } from "./image-volumes/plan.ts";
 import { planRestarts } from "./plan-restarts.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { makePod } from "../../../../test/support/client/objects.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { containerOrderAnnotation } from "../../../api/rules/container-order.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { lifecycleAnnotation } from "../contract/lifecycle.ts";
 import { describeUnmetDependency } from "./starts-after.ts";
 

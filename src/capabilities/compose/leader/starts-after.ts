@@ -1,20 +1,20 @@
 /** Delays scheduling a pod until other pods reach a given state, like `depends_on` in a Compose file. */
 
-import { lacksFeature } from "../../../api/declared-features.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { stoppedByOrder } from "../../../api/kinds/pod-disruption.ts";
-import { isTerminating } from "../../../api/kinds/pod-state.ts";
-import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
-import { hasStopOrder } from "../../../api/rules/container-order.ts";
-import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { watch } from "../../../client/define-controller.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { isPending } from "../../../scheduler/scheduler.ts";
-import type { SchedulerPlugin } from "../../../scheduler/scheduler-plugin.ts";
-import { isFailing } from "../../../telemetry/topics/pod-trouble.ts";
+import { lacksFeature } from "#api/declared-features.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { stoppedByOrder } from "#api/kinds/pod-disruption.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { watch } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { isPending } from "#scheduler/scheduler.ts";
+import type { SchedulerPlugin } from "#scheduler/scheduler-plugin.ts";
+import { isFailing } from "#telemetry/topics/pod-trouble.ts";
 import { annotationItems, appNameLabel, startsAfterAnnotation } from "../contract/annotations.ts";
 import {
   dependencyStates,

@@ -1,8 +1,8 @@
 /** Builds an image with this machine's engine, whose progress goes to standard error. */
 
-import { UsageError } from "../../../lib/errors.ts";
-import { finishProcess, startProcess } from "../../../platform/host/child-process.ts";
-import { localEngine } from "../../../platform/host/local-engine.ts";
+import { UsageError } from "#lib/errors.ts";
+import { finishProcess, startProcess } from "#platform/host/child-process.ts";
+import { localEngine } from "#platform/host/local-engine.ts";
 
 export async function buildImage(
   args: readonly string[],

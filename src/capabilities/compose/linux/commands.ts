@@ -1,5 +1,5 @@
-import type { CommandSet } from "../../../cli/command-set.ts";
-import { findCommand } from "../../../cli/program-commands.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import { findCommand } from "#cli/program-commands.ts";
 import { composeFormat } from "../cli/compose-format.ts";
 import type { ComposeActions } from "../cli/compose-options.ts";
 import { addConvertCommand } from "../cli/convert-command.ts";
@@ -12,7 +12,7 @@ export function composeCommands(
     actions: {
       buildImage: async (...given) => (await import("./build-image.ts")).buildImage(...given),
       ...ofOthers,
-      readAgeKeys: async () => (await import("../../../platform/host/age-keys.ts")).readAgeKeys(),
+      readAgeKeys: async () => (await import("#platform/host/age-keys.ts")).readAgeKeys(),
     },
     extend: (actions, io) => ({
       inputFormat: composeFormat(actions),

@@ -1,4 +1,4 @@
-import { extensionPart } from "../../../platform/board/extension-part.ts";
+import { extensionPart } from "#platform/board/extension-part.ts";
 import { composeExtension } from "../board/agent-extension.ts";
 import { networkExtension } from "../board/network-extension.ts";
 import { podNamesExtension } from "../board/pod-names-extension.ts";

@@ -1,13 +1,13 @@
 /** The limits and files that a converted Compose service observes, with a real engine. */
 import { createHash, randomBytes } from "node:crypto";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../../../test/support/agent/test-board.ts";
-import { loaded } from "../../../../test/support/capabilities/compose/contract/converted.ts";
-import { label } from "../../../agent/pod/observed-pod.ts";
-import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
-import { openRuntime } from "../../../platform/docker/open-runtime.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
-import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { loaded } from "#test/support/capabilities/compose/contract/converted.ts";
 import { convertProject } from "../contract/convert/convert-project.ts";
 import { filesInMemory, type PathAccess } from "../contract/project-files.ts";
 

@@ -5,10 +5,10 @@
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { AUTHORITATIVE_ANSWER, decode, encode, RECURSION_AVAILABLE, RECURSION_DESIRED } from "dns-packet";
-import type { NetworkPod } from "../../../agent/ports/network.ts";
-import type { Endpoint } from "../../../network/render/rule-table.ts";
-import { runInShell } from "../../../platform/host/command-shell.ts";
-import { enterNetwork } from "../../../platform/host/network/pod-links.ts";
+import type { NetworkPod } from "#agent/ports/network.ts";
+import type { Endpoint } from "#network/render/rule-table.ts";
+import { runInShell } from "#platform/host/command-shell.ts";
+import { enterNetwork } from "#platform/host/network/pod-links.ts";
 
 const dockerAddress = "127.0.0.11";
 /** The same after each start, because nginx keeps its socket, and the kernel keeps that socket's translation. */

@@ -2,15 +2,15 @@
 import { lstat, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { busyboxFiles, ownArchitecture, writeImage } from "../../../../scripts/write-image.ts";
-import { nodeObject, podObject, TestBoard } from "../../../../test/support/agent/test-board.ts";
-import { label } from "../../../agent/pod/observed-pod.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
-import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
-import { openRuntime } from "../../../platform/docker/open-runtime.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
-import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
-import { tarArchiver } from "../../../platform/host/volumes/tar-archiver.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { tarArchiver } from "#platform/host/volumes/tar-archiver.ts";
+import { busyboxFiles, ownArchitecture, writeImage } from "#scripts/write-image.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
 import { fillAnnotation } from "../contract/annotations.ts";
 import { imageVolumesAnnotation, volumesAwaitingClaims } from "../contract/image-volumes.ts";
 

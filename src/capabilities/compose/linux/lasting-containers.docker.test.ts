@@ -1,16 +1,16 @@
 /** The files and logs of a Compose service's container that starts again, with a real engine. */
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { nodeObject, podObject, TestBoard } from "../../../../test/support/agent/test-board.ts";
-import { converted, convertToPod } from "../../../../test/support/capabilities/compose/contract/converted.ts";
-import { RestartRecords } from "../../../agent/engine/restart-records.ts";
-import { withRestarts } from "../../../agent/engine/with-restarts.ts";
-import { label, observePod } from "../../../agent/pod/observed-pod.ts";
-import type { PodStatus } from "../../../api/kinds/pod-status.ts";
-import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
-import { openRuntime } from "../../../platform/docker/open-runtime.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
-import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
+import { RestartRecords } from "#agent/engine/restart-records.ts";
+import { withRestarts } from "#agent/engine/with-restarts.ts";
+import { label, observePod } from "#agent/pod/observed-pod.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { converted, convertToPod } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const engine = await openRuntime(engineSocketPath(process.env), { makesBareSandboxes: true });
 const soon = { timeout: 60_000, interval: 200 };

@@ -1,9 +1,9 @@
 /** Gives the pods of Compose services a resolver at 127.0.0.11. A board without such pods loads and opens nothing. */
-import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { gatewayOf } from "../../../network/render/links.ts";
-import type { SharedContext } from "../../../platform/board/board-part.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import { serviceRangeOf } from "#api/services/service-range.ts";
+import { messageOf } from "#lib/errors.ts";
+import { gatewayOf } from "#network/render/links.ts";
+import type { SharedContext } from "#platform/board/board-part.ts";
 import { findServiceAddresses } from "../board/change-pod-names.ts";
 import { lifecycleAnnotation } from "../contract/lifecycle.ts";
 import type { DockerResolver } from "./docker-resolver.ts";

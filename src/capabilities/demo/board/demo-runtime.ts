@@ -1,10 +1,10 @@
 /** The engine of a demo's board. Every image exists, and its containers print lines that say they are simulated. */
 
-import { label } from "../../../agent/pod/observed-pod.ts";
-import type { UsageReading } from "../../../agent/ports/machine.ts";
-import type { RuntimeContainerSpec } from "../../../agent/ports/runtime.ts";
-import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
-import type { Clock } from "../../../lib/clock.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import type { UsageReading } from "#agent/ports/machine.ts";
+import type { RuntimeContainerSpec } from "#agent/ports/runtime.ts";
+import { StreamRefusal } from "#agent/streams/stream-refusal.ts";
+import type { Clock } from "#lib/clock.ts";
 import { explainLimit } from "../contract/explain-limit.ts";
 import type { Peculiarity } from "../contract/plan-boards.ts";
 import { simulateCommand, simulatedCommands } from "./simulate-command.ts";

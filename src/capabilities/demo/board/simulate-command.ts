@@ -1,5 +1,5 @@
 /** The few commands that a demo's container can run, so that `bramble exec` has something to show for a group. */
-import type { RuntimeContainerSpec } from "../../../agent/ports/runtime.ts";
+import type { RuntimeContainerSpec } from "#agent/ports/runtime.ts";
 
 interface Outcome {
   readonly output: string;

@@ -1,11 +1,16 @@
 /** Rewrites the pods that a demo's agent sees, so that it opens no socket for them, and no file outside its directory. */
-import type { AgentExtension } from "../../../agent/extension.ts";
-import type { Container } from "../../../api/kinds/container.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { Probe } from "../../../api/kinds/probe.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import { copyAnnotation, fileAccessKey, fillAnnotation, tmpfsOptionsKey } from "../../compose/contract/annotations.ts";
-import { imageVolumesAnnotation } from "../../compose/contract/image-volumes.ts";
+import type { AgentExtension } from "#agent/extension.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Probe } from "#api/kinds/probe.ts";
+import {
+  copyAnnotation,
+  fileAccessKey,
+  fillAnnotation,
+  tmpfsOptionsKey,
+} from "#capabilities/compose/contract/annotations.ts";
+import { imageVolumesAnnotation } from "#capabilities/compose/contract/image-volumes.ts";
+import { memoize } from "#lib/memoize.ts";
 
 /** The command of a container that ends by itself. */
 export const endingCommand = "true";

@@ -1,10 +1,10 @@
 /** What a demo's board tells about its hardware: the figures of a quiet Raspberry Pi, and none of the visitor's machine. */
 
-import type { BoardFacts } from "../../../agent/ports/machine.ts";
-import type { BoardGauge } from "../../../agent/telemetry/ports.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import type { Random } from "../../../lib/random.ts";
-import type { BoardHardware } from "../../../protocol/board-hardware.ts";
+import type { BoardFacts } from "#agent/ports/machine.ts";
+import type { BoardGauge } from "#agent/telemetry/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Random } from "#lib/random.ts";
+import type { BoardHardware } from "#protocol/board-hardware.ts";
 import type { Peculiarity } from "../contract/plan-boards.ts";
 
 const megabyte = 1024 ** 2;

@@ -1,5 +1,5 @@
 /** The output of a simulated container, and an interactive session with a simulated command. */
-import type { RuntimeLogOptions, RuntimeSession } from "../../../agent/ports/runtime.ts";
+import type { RuntimeLogOptions, RuntimeSession } from "#agent/ports/runtime.ts";
 
 interface Line {
   readonly atMs: number;

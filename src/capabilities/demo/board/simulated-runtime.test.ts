@@ -3,8 +3,8 @@ import {
   endsWithThree,
   missingProgram,
   runtimeConformance,
-} from "../../../../test/support/agent/runtime-conformance.ts";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
+} from "#test/support/agent/runtime-conformance.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { SimulatedRuntime } from "./simulated-runtime.ts";
 
 runtimeConformance(

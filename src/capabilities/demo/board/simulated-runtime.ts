@@ -3,7 +3,7 @@
  * process.
  */
 
-import type { DiskSpace, DiskUse, UsageReading } from "../../../agent/ports/machine.ts";
+import type { DiskSpace, DiskUse, UsageReading } from "#agent/ports/machine.ts";
 import {
   type ContainerChange,
   type EngineImage,
@@ -14,9 +14,9 @@ import {
   type RuntimeSessionOptions,
   RuntimeUnavailableError,
   type StoredImage,
-} from "../../../agent/ports/runtime.ts";
-import { type Clock, kernelNow } from "../../../lib/clock.ts";
-import { type KernelDate, kernelDate, kernelMs } from "../../../lib/dates.ts";
+} from "#agent/ports/runtime.ts";
+import { type Clock, kernelNow } from "#lib/clock.ts";
+import { type KernelDate, kernelDate, kernelMs } from "#lib/dates.ts";
 import { SimulatedLog, SimulatedSession } from "./simulated-output.ts";
 
 interface Simulated {

@@ -1,5 +1,5 @@
 /** The demo's boards: their names, their labels, and what is wrong with some of them. */
-import { siteLabel } from "../../../api/board-labels.ts";
+import { siteLabel } from "#api/board-labels.ts";
 
 export const voterCount = 3;
 /** All run in one process, which gets slow beyond this. */

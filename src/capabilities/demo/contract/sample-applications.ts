@@ -1,9 +1,9 @@
 /** What the demo's fleet runs from the start. */
 
-import { apiPath } from "../../../api/api-path.ts";
-import { siteLabel } from "../../../api/board-labels.ts";
-import type { ApiRequest } from "../../../api/exchange.ts";
-import { autoRollbackAnnotation, policyAnnotation } from "../../rollouts/contract/annotations.ts";
+import { apiPath } from "#api/api-path.ts";
+import { siteLabel } from "#api/board-labels.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { autoRollbackAnnotation, policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
 import { canaryLabels, firstSite } from "./plan-boards.ts";
 
 const namespace = "default";

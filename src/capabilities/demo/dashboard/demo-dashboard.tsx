@@ -1,6 +1,6 @@
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import { session } from "../../../dashboard/store.ts";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import { session } from "#dashboard/store.ts";
 
 const DemoBanner = onDemand(() => import("./demo-parts.tsx").then((code) => code.DemoBanner));
 const PlugButton = onDemand(() => import("./demo-parts.tsx").then((code) => code.PlugButton));

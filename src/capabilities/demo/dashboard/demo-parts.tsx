@@ -1,8 +1,8 @@
 /** What only the demo's dashboard shows. */
-import { administerFleet } from "../../../dashboard/link/administer-fleet.ts";
-import { ActionButton } from "../../../dashboard/parts/actions.tsx";
-import type { BoardState } from "../../../dashboard/state/fleet-state.ts";
-import { session } from "../../../dashboard/store.ts";
+import { administerFleet } from "#dashboard/link/administer-fleet.ts";
+import { ActionButton } from "#dashboard/parts/actions.tsx";
+import type { BoardState } from "#dashboard/state/fleet-state.ts";
+import { session } from "#dashboard/store.ts";
 import { type PlugRequest, plugPath } from "../contract/plug.ts";
 
 export function DemoBanner() {

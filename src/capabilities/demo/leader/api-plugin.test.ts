@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { minimalObjects } from "../../../../test/support/api/minimal-objects.ts";
-import { TestApi } from "../../../../test/support/apiserver/test-api.ts";
+import { minimalObjects } from "#test/support/api/minimal-objects.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 import { demoApiPlugin } from "./api-plugin.ts";
 
 const demo = await TestApi.open(1, undefined, undefined, { addPlugins: () => [demoApiPlugin(async () => {})] });

@@ -1,17 +1,17 @@
 /** Adds the plugs to the demo's API, and refuses what would need real boards or the world outside. */
-import { ApiError } from "../../../api/api-error.ts";
-import { tokenSecretType } from "../../../api/board-token.ts";
-import { isClaim, isSecret } from "../../../api/kinds/kind-guards.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { ValidatingStep } from "../../../apiserver/admission/admission.ts";
-import type { ApiPlugin, PluginOperation } from "../../../apiserver/api-plugin.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { inviteVoterPath, removeBoardPath, removeVoterPath } from "../../../protocol/operations-exchange.ts";
-import { rekeyCheckPath, rekeyPath } from "../../../protocol/rekey-exchange.ts";
-import { backupListPath, backupObjectsPath } from "../../backups/contract/backup-catalogue.ts";
-import { copiedClassName, copiesAnnotation } from "../../volumes/contract/copy-settings.ts";
-import { moveToAnnotation } from "../../volumes/contract/volume-names.ts";
+import { ApiError } from "#api/api-error.ts";
+import { tokenSecretType } from "#api/board-token.ts";
+import { isClaim, isSecret } from "#api/kinds/kind-guards.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { ValidatingStep } from "#apiserver/admission/admission.ts";
+import type { ApiPlugin, PluginOperation } from "#apiserver/api-plugin.ts";
+import { backupListPath, backupObjectsPath } from "#capabilities/backups/contract/backup-catalogue.ts";
+import { copiedClassName, copiesAnnotation } from "#capabilities/volumes/contract/copy-settings.ts";
+import { moveToAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { inviteVoterPath, removeBoardPath, removeVoterPath } from "#protocol/operations-exchange.ts";
+import { rekeyCheckPath, rekeyPath } from "#protocol/rekey-exchange.ts";
 import { explainLimit } from "../contract/explain-limit.ts";
 import { type PlugRequest, plugPath, plugRequestSchema } from "../contract/plug.ts";
 

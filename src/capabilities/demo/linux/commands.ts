@@ -1,8 +1,8 @@
 /** `bramble demo`. Its code is loaded when it is called. */
 
-import type { CommandSet } from "../../../cli/command-set.ts";
-import { portParser } from "../../../cli/option-values.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import { portParser } from "#cli/option-values.ts";
+import { UsageError } from "#lib/errors.ts";
 import { boardsMax, voterCount } from "../contract/plan-boards.ts";
 import type { DemoMachinery } from "./demo-machinery.ts";
 import type { DemoFlags } from "./run-demo.ts";

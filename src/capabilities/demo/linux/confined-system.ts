@@ -1,9 +1,9 @@
 /** The disks of the demo's boards: plain folders below one directory. Every other path is refused, and no program runs. */
 import { rm } from "node:fs/promises";
 import { isAbsolute, relative, sep } from "node:path";
-import type { Archiver, Mounts } from "../../../agent/ports/files.ts";
-import type { DiskSpace, DiskUse } from "../../../agent/ports/machine.ts";
-import { syncDirectory, writeDurably } from "../../../platform/host/write-durably.ts";
+import type { Archiver, Mounts } from "#agent/ports/files.ts";
+import type { DiskSpace, DiskUse } from "#agent/ports/machine.ts";
+import { syncDirectory, writeDurably } from "#platform/host/write-durably.ts";
 import { cardBytes, systemBytes } from "../board/simulated-machine.ts";
 import { explainLimit } from "../contract/explain-limit.ts";
 

@@ -2,7 +2,7 @@
 import { lstatSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
 
 const namePattern = /^bramble-demo-(\d+)-\w{6}$/;
 

@@ -1,11 +1,11 @@
-import type { ApiClient } from "../../../client/api-client.ts";
-import type { Board } from "../../../platform/board/board.ts";
-import type { BoardPart, HomeLink } from "../../../platform/board/board-part.ts";
-import type { Confinement } from "../../../platform/board/confinement.ts";
-import type { BoardIdentity } from "../../../platform/host/board-identity.ts";
-import type { FleetFiles } from "../../../platform/host/fleet-directory.ts";
-import type { AuthorityPems } from "../../../platform/pki/fleet-authority.ts";
-import type { ReplicatedStore, VoterId } from "../../../replication/ports.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import type { Board } from "#platform/board/board.ts";
+import type { BoardPart, HomeLink } from "#platform/board/board-part.ts";
+import type { Confinement } from "#platform/board/confinement.ts";
+import type { BoardIdentity } from "#platform/host/board-identity.ts";
+import type { FleetFiles } from "#platform/host/fleet-directory.ts";
+import type { AuthorityPems } from "#platform/pki/fleet-authority.ts";
+import type { ReplicatedStore, VoterId } from "#replication/ports.ts";
 import type { ConfinedSystem } from "./confined-system.ts";
 
 export interface DemoVoter {

@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { parseEndpoint } from "../../../lib/endpoint.ts";
-import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
+import { parseEndpoint } from "#lib/endpoint.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
 
 export const loopback = "127.0.0.1";
 

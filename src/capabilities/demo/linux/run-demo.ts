@@ -2,16 +2,16 @@
 
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import { kubeconfigLine } from "../../../cli/kubeconfig-line.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { createSender } from "../../../client/reply.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { toShellWord } from "../../../lib/quote-for-shell.ts";
-import { pinoLogger } from "../../../platform/host/pino-logger.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import { kubeconfigLine } from "#cli/kubeconfig-line.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { createSender } from "#client/reply.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { toShellWord } from "#lib/quote-for-shell.ts";
+import { pinoLogger } from "#platform/host/pino-logger.ts";
 import { planBoards, voterCount } from "../contract/plan-boards.ts";
 import { sampleApplications } from "../contract/sample-applications.ts";
 import { makeDemoDirectory } from "./demo-directory.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { redeemLink } from "../../../apiserver/dashboard/redeem-link.ts";
-import { seededRandom } from "../../../lib/random.ts";
+import { redeemLink } from "#apiserver/dashboard/redeem-link.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { signInVisitor } from "./sign-in-visitor.ts";
 
 it("gives the browser a link without the token, which is of no use once the visitor has signed in", async () => {

@@ -1,10 +1,10 @@
 /** Makes the links that sign the visitor in to the demo's dashboard. */
-import type { ApiTransport } from "../../../api/exchange.ts";
-import { ensureAdministrator } from "../../../cli/dashboard-command.ts";
-import { createSender } from "../../../client/reply.ts";
-import type { Random } from "../../../lib/random.ts";
-import { createSignIn } from "../../../protocol/access/sign-in-links.ts";
-import { dashboardAccount } from "../../../protocol/dashboard-sign-in.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { ensureAdministrator } from "#cli/dashboard-command.ts";
+import { createSender } from "#client/reply.ts";
+import type { Random } from "#lib/random.ts";
+import { createSignIn } from "#protocol/access/sign-in-links.ts";
+import { dashboardAccount } from "#protocol/dashboard-sign-in.ts";
 import { loopback } from "./relay.ts";
 
 const signInMs = 7 * 86_400_000;

@@ -1,6 +1,6 @@
 /** Reports a demo's board as hot or full, as a real board does from its measurements. */
-import { hardwareFaults } from "../../../lib/parts/hardware-faults.ts";
-import { type BoardPart, definePart, startLoop } from "../../../platform/board/board-part.ts";
+import { hardwareFaults } from "#lib/parts/hardware-faults.ts";
+import { type BoardPart, definePart, startLoop } from "#platform/board/board-part.ts";
 import { simulateGauge } from "../board/simulated-machine.ts";
 import type { Peculiarity } from "../contract/plan-boards.ts";
 

@@ -8,21 +8,21 @@ import {
   podsService,
   streamServersList,
   volumeUseService,
-} from "../../../agent/agent-services.ts";
-import { RestartRecords } from "../../../agent/engine/restart-records.ts";
-import { withRestarts } from "../../../agent/engine/with-restarts.ts";
-import type { PodNetwork } from "../../../agent/ports/network.ts";
-import type { Runtime } from "../../../agent/ports/runtime.ts";
-import { startAgent } from "../../../agent/start-agent.ts";
-import type { StreamPorts } from "../../../agent/streams/open-streams.ts";
-import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
-import { type StreamServers, textServer } from "../../../agent/streams/stream-servers.ts";
-import { PodUsageWatch } from "../../../agent/telemetry/pod-usage-watch.ts";
-import type { BoardGauge } from "../../../agent/telemetry/ports.ts";
-import { MeasurementSender } from "../../../agent/telemetry/send-measurements.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import { unreachableFeed } from "../../../network/network-services.ts";
-import { type BoardPart, definePart } from "../../../platform/board/board-part.ts";
+} from "#agent/agent-services.ts";
+import { RestartRecords } from "#agent/engine/restart-records.ts";
+import { withRestarts } from "#agent/engine/with-restarts.ts";
+import type { PodNetwork } from "#agent/ports/network.ts";
+import type { Runtime } from "#agent/ports/runtime.ts";
+import { startAgent } from "#agent/start-agent.ts";
+import type { StreamPorts } from "#agent/streams/open-streams.ts";
+import { StreamRefusal } from "#agent/streams/stream-refusal.ts";
+import { type StreamServers, textServer } from "#agent/streams/stream-servers.ts";
+import { PodUsageWatch } from "#agent/telemetry/pod-usage-watch.ts";
+import type { BoardGauge } from "#agent/telemetry/ports.ts";
+import { MeasurementSender } from "#agent/telemetry/send-measurements.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { unreachableFeed } from "#network/network-services.ts";
+import { type BoardPart, definePart } from "#platform/board/board-part.ts";
 import { simulatedPodsExtension } from "../board/simulate-pod.ts";
 import { simulatedHardware, simulateGauge } from "../board/simulated-machine.ts";
 import { explainLimit } from "../contract/explain-limit.ts";

@@ -1,11 +1,11 @@
 /** Brings a demo of many boards into the middle of a rollout, by the requests that an owner would send. */
 import { setTimeout as pause } from "node:timers/promises";
-import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
-import { mergePatch, readObject } from "../../../api/requests/plain-objects.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { createSender } from "../../../client/reply.ts";
-import { chooseRevisions, versionOfRevision } from "../../rollouts/contract/pins/choose-revisions.ts";
-import { readPinFacts, writePins } from "../../rollouts/contract/pins/write-pins.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { mergePatch, readObject } from "#api/requests/plain-objects.ts";
+import { chooseRevisions, versionOfRevision } from "#capabilities/rollouts/contract/pins/choose-revisions.ts";
+import { readPinFacts, writePins } from "#capabilities/rollouts/contract/pins/write-pins.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { createSender } from "#client/reply.ts";
 import type { Peculiarity, PlannedBoard } from "../contract/plan-boards.ts";
 import { kioskPath, kioskPlace, kioskRequests, kioskUpdate } from "../contract/sample-applications.ts";
 import type { DemoFleet } from "./demo-fleet.ts";

@@ -1,9 +1,9 @@
 /** Reads the choice of boards from an existing workload, and writes another one into it. */
-import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { stoppedLabel } from "../../../api/rules/stopped-workload.ts";
-import { type LabelRequirement, labelSelectorText } from "../../../api/selectors/label-selector.ts";
-import { hostnameLabel } from "../../rollouts/contract/values/variant.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { stoppedLabel } from "#api/rules/stopped-workload.ts";
+import { type LabelRequirement, labelSelectorText } from "#api/selectors/label-selector.ts";
+import { hostnameLabel } from "#capabilities/rollouts/contract/values/variant.ts";
 import type { BoardChoice } from "./image-form.ts";
 import { buildPlacementFields, type Placement } from "./placement.ts";
 

@@ -1,12 +1,12 @@
 /** Checks the input of the form, and fills in what the user has left to it. */
-import { isImageName } from "../../../api/rules/images/image-name.ts";
-import { configKey, dnsLabel, dnsSubdomain } from "../../../api/validation/names.ts";
-import { FieldError } from "../../../lib/errors.ts";
-import { hashName } from "../../../lib/hash-name.ts";
-import { splitShellWords } from "../../../lib/split-shell-words.ts";
-import { toKubernetesName } from "../../compose/contract/convert/conversion.ts";
-import { normalizePath } from "../../compose/contract/image-volumes.ts";
-import { checkDevicePath } from "../../devices/contract/device-names.ts";
+import { isImageName } from "#api/rules/images/image-name.ts";
+import { configKey, dnsLabel, dnsSubdomain } from "#api/validation/names.ts";
+import { toKubernetesName } from "#capabilities/compose/contract/convert/conversion.ts";
+import { normalizePath } from "#capabilities/compose/contract/image-volumes.ts";
+import { checkDevicePath } from "#capabilities/devices/contract/device-names.ts";
+import { FieldError } from "#lib/errors.ts";
+import { hashName } from "#lib/hash-name.ts";
+import { splitShellWords } from "#lib/split-shell-words.ts";
 import { chooseServicePorts, type HeldPorts, parsePort } from "./choose-ports.ts";
 import {
   chooseApplicationName,

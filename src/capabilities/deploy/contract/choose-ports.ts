@@ -1,5 +1,5 @@
 /** Checks the ports of the form, and chooses free ones on the local network. */
-import { FieldError } from "../../../lib/errors.ts";
+import { FieldError } from "#lib/errors.ts";
 import type { ImageForm, PortRow } from "./image-form.ts";
 
 /** The ports that are in use at the boards' addresses. Keys are like `53/UDP`; values name the holder. */

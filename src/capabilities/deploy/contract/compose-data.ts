@@ -1,6 +1,6 @@
 /** A Compose file as plain data, before its variables are replaced. */
 import { isAlias, isScalar, parseDocument, visit } from "yaml";
-import { isPlainObject } from "../../../api/meta/schema.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
 
 export type Keys = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are the variables of Compose and of shells
 import { describe, expect, it } from "vitest";
-import { converted } from "../../../../test/support/capabilities/compose/contract/converted.ts";
-import { ComposeError } from "../../compose/contract/notes.ts";
+import { ComposeError } from "#capabilities/compose/contract/notes.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 import { checkForm } from "./check-form.ts";
 import { chooseServicePorts, type HeldPorts, noHeldPorts } from "./choose-ports.ts";
 import { findField } from "./find-field.ts";

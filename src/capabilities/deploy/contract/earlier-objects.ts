@@ -1,12 +1,12 @@
 /** Passes the objects that the earlier form has made to the Compose project of the same name. Functions throw `ApiError`. */
 import { z } from "zod";
-import { apiPath, pathOfObject } from "../../../api/api-path.ts";
-import { applyManager } from "../../../api/requests/apply-object.ts";
-import { deleteObject, findObject, mergePatch, readObject } from "../../../api/requests/plain-objects.ts";
-import { readEarlierFormName } from "../../../api/rules/applications/earlier-form.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { httpStatus, ignoreStatus, type SendRequest } from "../../../api/send-request.ts";
-import { projectLabel } from "../../compose/contract/annotations.ts";
+import { apiPath, pathOfObject } from "#api/api-path.ts";
+import { applyManager } from "#api/requests/apply-object.ts";
+import { deleteObject, findObject, mergePatch, readObject } from "#api/requests/plain-objects.ts";
+import { readEarlierFormName } from "#api/rules/applications/earlier-form.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { projectLabel } from "#capabilities/compose/contract/annotations.ts";
 import { asKeys, type Keys } from "./compose-data.ts";
 import type { ImageForm } from "./image-form.ts";
 

@@ -1,6 +1,6 @@
 /** Finds the field of the form that has written a line of the Compose file. */
 import { isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
-import { devicePrefix } from "../../devices/contract/device-names.ts";
+import { devicePrefix } from "#capabilities/devices/contract/device-names.ts";
 import { nameSiteLabels } from "./compose-data.ts";
 import type { ImageForm } from "./image-form.ts";
 

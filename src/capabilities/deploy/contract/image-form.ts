@@ -1,5 +1,5 @@
 /** The input of the form that deploys an image. Numbers are texts, as the user has typed them. */
-import { splitImageName } from "../../../api/rules/images/image-name.ts";
+import { splitImageName } from "#api/rules/images/image-name.ts";
 
 export interface PortRow {
   /** The port on which the program listens. */

@@ -1,8 +1,8 @@
 /** Turns the form's choice of boards into a kind of workload and a rule for its pods. */
-import { type LabelRequirement, matchesRequirements } from "../../../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.ts";
-import { FieldError } from "../../../lib/errors.ts";
-import { hostnameLabel } from "../../rollouts/contract/values/variant.ts";
+import { type LabelRequirement, matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import { hostnameLabel } from "#capabilities/rollouts/contract/values/variant.ts";
+import { FieldError } from "#lib/errors.ts";
 import type { BoardChoice } from "./image-form.ts";
 
 export interface Placement {

@@ -1,10 +1,10 @@
 /** Fills in the form from an application's files. */
 
-import { toKubernetesName } from "../../compose/contract/convert/conversion.ts";
-import { FileReader } from "../../compose/contract/load/read-file.ts";
-import { parseEnvFile } from "../../compose/contract/load/variables.ts";
-import { ComposeError, Notes } from "../../compose/contract/notes.ts";
-import { filesInMemory } from "../../compose/contract/project-files.ts";
+import { toKubernetesName } from "#capabilities/compose/contract/convert/conversion.ts";
+import { FileReader } from "#capabilities/compose/contract/load/read-file.ts";
+import { parseEnvFile } from "#capabilities/compose/contract/load/variables.ts";
+import { ComposeError, Notes } from "#capabilities/compose/contract/notes.ts";
+import { filesInMemory } from "#capabilities/compose/contract/project-files.ts";
 import { type ApplicationFiles, asKeys, asList, parseKeys, readLiteral, secretsFile } from "./compose-data.ts";
 import type { ImageForm, VariableRow } from "./image-form.ts";
 import { readService } from "./read-service.ts";

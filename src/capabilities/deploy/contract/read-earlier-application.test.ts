@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import type { Loose } from "../../../../test/support/apiserver/test-api.ts";
-import { loaded } from "../../../../test/support/capabilities/compose/contract/converted.ts";
-import { readEarlierFormObjects } from "../../../../test/support/capabilities/deploy/earlier-form-objects.ts";
-import { convertProject } from "../../compose/contract/convert/convert-project.ts";
-import { adaptProjectToNamespace } from "../../compose/contract/convert/fit-project.ts";
-import { describeUnkeptData } from "../../compose/contract/unkept-data.ts";
+import { convertProject } from "#capabilities/compose/contract/convert/convert-project.ts";
+import { adaptProjectToNamespace } from "#capabilities/compose/contract/convert/fit-project.ts";
+import { describeUnkeptData } from "#capabilities/compose/contract/unkept-data.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
+import { loaded } from "#test/support/capabilities/compose/contract/converted.ts";
+import { readEarlierFormObjects } from "#test/support/capabilities/deploy/earlier-form-objects.ts";
 import { readEarlierApplication } from "./read-earlier-application.ts";
 import { writeCompose } from "./write-compose.ts";
 

@@ -1,13 +1,13 @@
 /** Fills in the form from the objects that the earlier form has made, as they are now. */
 import { z } from "zod";
-import { textOfBase64 } from "../../../api/meta/base64.ts";
-import { buildEarlierFormLabels } from "../../../api/rules/applications/earlier-form.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { unescapeDollars } from "../../../api/rules/template-containers.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { toKubernetesName } from "../../compose/contract/convert/conversion.ts";
-import { devicePrefix } from "../../devices/contract/device-names.ts";
-import { variantBaseName } from "../../rollouts/contract/values/variant.ts";
+import { textOfBase64 } from "#api/meta/base64.ts";
+import { buildEarlierFormLabels } from "#api/rules/applications/earlier-form.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { unescapeDollars } from "#api/rules/template-containers.ts";
+import { toKubernetesName } from "#capabilities/compose/contract/convert/conversion.ts";
+import { devicePrefix } from "#capabilities/devices/contract/device-names.ts";
+import { variantBaseName } from "#capabilities/rollouts/contract/values/variant.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { findPodSpec, readBoardChoice } from "./change-placement.ts";
 import { asKeys, toLiteral } from "./compose-data.ts";
 import type { ImageForm, VariableRow } from "./image-form.ts";

@@ -1,15 +1,15 @@
 /** Fills in the form from a Compose service. What no field can show goes into the further settings. */
-import { quantityValue } from "../../../api/meta/quantity.ts";
-import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.ts";
-import { configKey } from "../../../api/validation/names.ts";
-import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
-import { quoteForShell } from "../../../lib/quote-for-shell.ts";
-import { splitShellWords } from "../../../lib/split-shell-words.ts";
-import { networkAnnotation, sizeLabel } from "../../compose/contract/annotations.ts";
-import { devicePrefix } from "../../devices/contract/device-names.ts";
-import { policyAnnotation } from "../../rollouts/contract/annotations.ts";
-import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
-import { hostnameLabel, nodesAnnotation } from "../../rollouts/contract/values/variant.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import { configKey } from "#api/validation/names.ts";
+import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
+import { networkAnnotation, sizeLabel } from "#capabilities/compose/contract/annotations.ts";
+import { devicePrefix } from "#capabilities/devices/contract/device-names.ts";
+import { policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
+import { hostnameLabel, nodesAnnotation } from "#capabilities/rollouts/contract/values/variant.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
+import { splitShellWords } from "#lib/split-shell-words.ts";
 import { asKeys, asList, asPairs, type Keys, nameSiteLabels, readLiteral, withoutEmpty } from "./compose-data.ts";
 import { type BoardChoice, emptyImageForm, type FolderRow, type ImageForm, type PortRow } from "./image-form.ts";
 

@@ -1,15 +1,15 @@
 /** Writes the Compose file of a checked form. */
 import { Document, isMap, parseDocument } from "yaml";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { type LabelRequirement, labelSelectorText } from "../../../api/selectors/label-selector.ts";
-import { FieldError } from "../../../lib/errors.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { splitShellWords } from "../../../lib/split-shell-words.ts";
-import { networkAnnotation, sizeLabel } from "../../compose/contract/annotations.ts";
-import { deviceResourceName } from "../../devices/contract/device-names.ts";
-import { policyAnnotation } from "../../rollouts/contract/annotations.ts";
-import { gradualPolicyName } from "../../rollouts/contract/gradual-policy.ts";
-import { hostnameLabel, nodesAnnotation } from "../../rollouts/contract/values/variant.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { type LabelRequirement, labelSelectorText } from "#api/selectors/label-selector.ts";
+import { networkAnnotation, sizeLabel } from "#capabilities/compose/contract/annotations.ts";
+import { deviceResourceName } from "#capabilities/devices/contract/device-names.ts";
+import { policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
+import { hostnameLabel, nodesAnnotation } from "#capabilities/rollouts/contract/values/variant.ts";
+import { FieldError } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { splitShellWords } from "#lib/split-shell-words.ts";
 import {
   type ApplicationFiles,
   asKeys,

@@ -1,14 +1,14 @@
 /** Refuses an application that would replace another one, or could not run. Each function throws `UsageError`. */
-import { apiPath } from "../../../api/api-path.ts";
-import { findObject, listObjects } from "../../../api/requests/plain-objects.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { hasStatus, httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { FieldError, messageOf, UsageError } from "../../../lib/errors.ts";
-import { nameKeptSecret, projectLabel } from "../../compose/contract/annotations.ts";
-import { toProjectKey } from "../../compose/contract/convert/conversion.ts";
-import { readKeptProject } from "../../compose/contract/kept-project.ts";
-import { explainDeviceRefusal } from "../../devices/contract/device-access.ts";
+import { apiPath } from "#api/api-path.ts";
+import { findObject, listObjects } from "#api/requests/plain-objects.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { hasStatus, httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { nameKeptSecret, projectLabel } from "#capabilities/compose/contract/annotations.ts";
+import { toProjectKey } from "#capabilities/compose/contract/convert/conversion.ts";
+import { readKeptProject } from "#capabilities/compose/contract/kept-project.ts";
+import { explainDeviceRefusal } from "#capabilities/devices/contract/device-access.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { FieldError, messageOf, UsageError } from "#lib/errors.ts";
 import { checkForm } from "../contract/check-form.ts";
 import { asKeys } from "../contract/compose-data.ts";
 import type { ImageForm } from "../contract/image-form.ts";

@@ -1,5 +1,5 @@
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
 
 const View = onDemand(() => import("./deploy-view.tsx").then((code) => code.DeployView));
 const WorkloadBoards = onDemand(() => import("./workload-boards.tsx").then((code) => code.WorkloadBoards));

@@ -1,19 +1,13 @@
 /** The form that deploys an application from the name of an image, and edits it later. */
 import { useContext, useEffect } from "preact/hooks";
-import { groupOf } from "../../../api/api-path.ts";
-import { Extensions } from "../../../dashboard/extension.tsx";
-import { ChangeForm, type ChangeFormProps } from "../../../dashboard/parts/form/change-form.tsx";
-import {
-  CheckField,
-  ListField,
-  MarkedField,
-  NamespaceField,
-  TextField,
-} from "../../../dashboard/parts/form/fields.tsx";
-import { type Draft, useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { isLoaded, seenNamespaces } from "../../../dashboard/store.ts";
+import { groupOf } from "#api/api-path.ts";
+import { Extensions } from "#dashboard/extension.tsx";
+import { ChangeForm, type ChangeFormProps } from "#dashboard/parts/form/change-form.tsx";
+import { CheckField, ListField, MarkedField, NamespaceField, TextField } from "#dashboard/parts/form/fields.tsx";
+import { type Draft, useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { isLoaded, seenNamespaces } from "#dashboard/store.ts";
 import { chooseApplicationName, emptyImageForm, emptyVariableRow, type ImageForm } from "../contract/image-form.ts";
 import { chooseWorkloadKind } from "../contract/placement.ts";
 import { FurtherFields } from "./further-fields.tsx";

@@ -2,19 +2,19 @@
  * The page `#/deploy`. Its path may be `compose`, `yaml`, `image` with the name of an image to begin with, or `edit` with
  * the namespace, resource and name of a workload.
  */
-import { nameOnPage } from "../../../dashboard/parts/application-link.tsx";
-import { DeployTabs } from "../../../dashboard/parts/deploy-tabs.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import { OriginNotice } from "../../../dashboard/parts/origin-notice.tsx";
-import { Page } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import type { ObjectPlace } from "../../../dashboard/routes.ts";
-import { connection } from "../../../dashboard/store.ts";
+import { nameOnPage } from "#dashboard/parts/application-link.tsx";
+import { DeployTabs } from "#dashboard/parts/deploy-tabs.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import { OriginNotice } from "#dashboard/parts/origin-notice.tsx";
+import { Page } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { ObjectPlace } from "#dashboard/routes.ts";
+import { connection } from "#dashboard/store.ts";
 import { DeployImageForm, EditImageForm } from "./deploy-image-form.tsx";
 import { readEdited } from "./read-edited.ts";
 
 const ManifestEditor = onDemand(() =>
-  import("../../../dashboard/views/manifest-editor.tsx").then((code) => code.ManifestEditor),
+  import("#dashboard/views/manifest-editor.tsx").then((code) => code.ManifestEditor),
 );
 
 const tabsByFormat = { compose: "Compose file", yaml: "YAML" } as const;

@@ -1,9 +1,9 @@
 /** The fields that give an application one of the boards' devices. */
-import { SelectField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import type { Draft } from "../../../dashboard/parts/form/use-draft.ts";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { formatCount } from "../../../dashboard/state/format-values.ts";
+import { SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
+import type { Draft } from "#dashboard/parts/form/use-draft.ts";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { formatCount } from "#dashboard/state/format-values.ts";
 import type { ImageForm } from "../contract/image-form.ts";
 import { listDevices, type OfferedDevice } from "./list-offers.ts";
 

@@ -1,6 +1,6 @@
 /** The Compose file that the form has written, for download, and the converter's warnings about it. */
-import { Command } from "../../../dashboard/parts/command.tsx";
-import { saveFile } from "../../../dashboard/parts/save-file.ts";
+import { Command } from "#dashboard/parts/command.tsx";
+import { saveFile } from "#dashboard/parts/save-file.ts";
 import { type ApplicationFiles, secretsFile } from "../contract/compose-data.ts";
 
 interface FilesPreviewProps {

@@ -1,7 +1,7 @@
 /** The fields that most applications do without. They are folded, until the form uses one. */
 import { useEffect, useState } from "preact/hooks";
-import { ListField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import type { Draft } from "../../../dashboard/parts/form/use-draft.ts";
+import { ListField, TextField } from "#dashboard/parts/form/fields.tsx";
+import type { Draft } from "#dashboard/parts/form/use-draft.ts";
 import { chooseFolderSources } from "../contract/check-form.ts";
 import { chooseApplicationName, emptyFolderRow, type ImageForm } from "../contract/image-form.ts";
 import { DeviceFields } from "./device-fields.tsx";

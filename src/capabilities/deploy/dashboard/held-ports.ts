@@ -1,13 +1,13 @@
 /** Finds the ports and host names that are in use at the boards' addresses, as far as the user may see them. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import { findObject } from "../../../api/requests/plain-objects.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import { defaultPorts, reservedBoardPorts } from "../../../api/services/kept-ports.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { listAll } from "../../../dashboard/link/list-objects.ts";
-import { boardsByName, seenNamespaces, workloads } from "../../../dashboard/store.ts";
-import { appNameLabel, projectLabel } from "../../compose/contract/annotations.ts";
+import { apiPath } from "#api/api-path.ts";
+import { findObject } from "#api/requests/plain-objects.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { defaultPorts, reservedBoardPorts } from "#api/services/kept-ports.ts";
+import { appNameLabel, projectLabel } from "#capabilities/compose/contract/annotations.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { listAll } from "#dashboard/link/list-objects.ts";
+import { boardsByName, seenNamespaces, workloads } from "#dashboard/store.ts";
 import { type HeldPorts, webPortHolder, webPorts } from "../contract/choose-ports.ts";
 import { chooseApplicationName, type ImageForm } from "../contract/image-form.ts";
 

@@ -1,11 +1,11 @@
 /** Lists the images, devices and boards that the forms offer. Each list is undefined if the user may not see it. */
 import { z } from "zod";
-import { listObjects } from "../../../api/requests/plain-objects.ts";
-import { shortImageName } from "../../../api/rules/images/image-name.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { boardsByName, hidden } from "../../../dashboard/store.ts";
-import { hostnameLabel } from "../../rollouts/contract/values/variant.ts";
+import { listObjects } from "#api/requests/plain-objects.ts";
+import { shortImageName } from "#api/rules/images/image-name.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { hostnameLabel } from "#capabilities/rollouts/contract/values/variant.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { boardsByName, hidden } from "#dashboard/store.ts";
 import type { KnownBoard } from "../contract/placement.ts";
 
 const imageSchema = z.object({ spec: z.object({ image: z.string() }) });

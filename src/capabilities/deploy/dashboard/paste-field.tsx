@@ -1,7 +1,7 @@
 /** Takes a `docker run` line, and fills in the form from it. */
 import { useState } from "preact/hooks";
-import { TextField } from "../../../dashboard/parts/form/fields.tsx";
-import { UsageError } from "../../../lib/errors.ts";
+import { TextField } from "#dashboard/parts/form/fields.tsx";
+import { UsageError } from "#lib/errors.ts";
 import { type PastedLine, readDockerRun } from "../contract/docker-run/read-docker-run.ts";
 
 interface PasteFieldProps {

@@ -1,9 +1,10 @@
 /** The fields that choose the boards on which an application runs. */
-import { BoardPicker, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import type { Draft } from "../../../dashboard/parts/form/use-draft.ts";
-import { Choices } from "../../../dashboard/parts/page.tsx";
-import { boardsByName, hidden } from "../../../dashboard/store.ts";
-import { hostnameLabel } from "../../rollouts/contract/values/variant.ts";
+
+import { hostnameLabel } from "#capabilities/rollouts/contract/values/variant.ts";
+import { BoardPicker, TextField } from "#dashboard/parts/form/fields.tsx";
+import type { Draft } from "#dashboard/parts/form/use-draft.ts";
+import { Choices } from "#dashboard/parts/page.tsx";
+import { boardsByName, hidden } from "#dashboard/store.ts";
 import type { BoardChoice } from "../contract/image-form.ts";
 import type { Placement } from "../contract/placement.ts";
 

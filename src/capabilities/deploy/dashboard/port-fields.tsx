@@ -1,8 +1,8 @@
 /** The fields for an application's ports, and for the way in which others reach them. */
-import { ListField, SelectField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import type { Draft } from "../../../dashboard/parts/form/use-draft.ts";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { UsageError } from "../../../lib/errors.ts";
+import { ListField, SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
+import type { Draft } from "#dashboard/parts/form/use-draft.ts";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { UsageError } from "#lib/errors.ts";
 import { type ChosenPort, chooseServicePorts, type HeldPorts, noHeldPorts } from "../contract/choose-ports.ts";
 import { chooseApplicationName, emptyPortRow, type ImageForm } from "../contract/image-form.ts";
 import { listHeldPorts, readPortFacts } from "./held-ports.ts";

@@ -1,18 +1,18 @@
 /** Writes the form's Compose file, previews its apply, and prepares to send it. */
 
-import { resourceOfKind } from "../../../api/api-path.ts";
-import { listObjects } from "../../../api/requests/plain-objects.ts";
-import { type PlainObject, plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import type { ProjectFormat } from "../../../dashboard/extension.tsx";
-import { applyText, ConsentError, type Round, type TextRequest } from "../../../dashboard/link/apply-text.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { ChangeSender, type PreviewedChange } from "../../../dashboard/link/planned-change.ts";
-import { type Manifest, ManifestError } from "../../../dashboard/link/read-manifests.ts";
-import type { PreparedChanges } from "../../../dashboard/parts/form/use-preview.ts";
-import { FieldError, UsageError } from "../../../lib/errors.ts";
-import { describeUnkeptData } from "../../compose/contract/unkept-data.ts";
-import { workloadKinds } from "../../compose/contract/workload-data.ts";
+import { resourceOfKind } from "#api/api-path.ts";
+import { listObjects } from "#api/requests/plain-objects.ts";
+import { type PlainObject, plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { describeUnkeptData } from "#capabilities/compose/contract/unkept-data.ts";
+import { workloadKinds } from "#capabilities/compose/contract/workload-data.ts";
+import type { ProjectFormat } from "#dashboard/extension.tsx";
+import { applyText, ConsentError, type Round, type TextRequest } from "#dashboard/link/apply-text.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { ChangeSender, type PreviewedChange } from "#dashboard/link/planned-change.ts";
+import { type Manifest, ManifestError } from "#dashboard/link/read-manifests.ts";
+import type { PreparedChanges } from "#dashboard/parts/form/use-preview.ts";
+import { FieldError, UsageError } from "#lib/errors.ts";
 import { checkIdentity } from "../contract/check-form.ts";
 import { type ApplicationFiles, asKeys, secretsFile } from "../contract/compose-data.ts";
 import { handOverFields, listEarlierObjects, needsHandOver, retireObject } from "../contract/earlier-objects.ts";

@@ -1,30 +1,25 @@
 /** The boards on which an application may run, and the form that changes them. */
 
 import { useSignal } from "@preact/signals";
-import { planWorkloadChange } from "../../../api/requests/object-change.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { type Labels, matchesRequirements } from "../../../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.ts";
-import { Sections } from "../../../dashboard/extension.tsx";
-import {
-  buildPatchAction,
-  describeRollout,
-  isChangeable,
-  readWorkload,
-} from "../../../dashboard/link/change-workload.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { EditLink } from "../../../dashboard/parts/edit-link.tsx";
-import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
-import { OpenedForm } from "../../../dashboard/parts/form/opened-form.tsx";
-import { type Draft, useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { useApplicationClaims } from "../../../dashboard/parts/use-application-claims.ts";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
-import { boards, connection } from "../../../dashboard/store.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { deviceResourceName } from "../../devices/contract/device-names.ts";
-import { hostnameLabel } from "../../rollouts/contract/values/variant.ts";
+import { planWorkloadChange } from "#api/requests/object-change.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { type Labels, matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import { deviceResourceName } from "#capabilities/devices/contract/device-names.ts";
+import { hostnameLabel } from "#capabilities/rollouts/contract/values/variant.ts";
+import { Sections } from "#dashboard/extension.tsx";
+import { buildPatchAction, describeRollout, isChangeable, readWorkload } from "#dashboard/link/change-workload.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { EditLink } from "#dashboard/parts/edit-link.tsx";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { OpenedForm } from "#dashboard/parts/form/opened-form.tsx";
+import { type Draft, useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { useApplicationClaims } from "#dashboard/parts/use-application-claims.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { boards, connection } from "#dashboard/store.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findPodSpec, readBoardChoice, setPlacement } from "../contract/change-placement.ts";
 import type { BoardChoice } from "../contract/image-form.ts";
 import { checkBoards, listNames, type Placement, readRequirements } from "../contract/placement.ts";

@@ -1,9 +1,9 @@
 /** Adds Devices to the agent. Their code is loaded when the board gets its first Device, or a pod requests one. */
 
-import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { Lazy } from "../../../lib/lazy.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { memoize } from "#lib/memoize.ts";
 import { hostPathDeviceWarnings } from "../contract/host-path-devices.ts";
 import { devicesOfContainer, devicesOfPod } from "../contract/pod-devices.ts";
 import type { DeviceFiles } from "./ports.ts";

@@ -1,11 +1,11 @@
 /** Watches the hardware of the board's Devices, and offers it on the Node. No timer runs without Devices. */
 
-import { type Clock, kernelNow, msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import type { KernelDate } from "../../../lib/dates.ts";
-import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import type { Outcome, Part } from "../../../lib/parts/part-loop.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import { type Clock, kernelNow, msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import type { KernelDate } from "#lib/dates.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { Outcome, Part } from "#lib/parts/part-loop.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { type DeviceSpec, deviceSpecSchema } from "../contract/device.ts";
 import { notOfferedMessage, type unusableReason } from "../contract/device-access.ts";
 import { deviceResourceName } from "../contract/device-names.ts";

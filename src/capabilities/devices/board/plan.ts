@@ -5,7 +5,7 @@
  * number needs a new container, and a container must not keep a number that has gone to another device.
  */
 
-import { type KernelDate, msBetween } from "../../../lib/dates.ts";
+import { type KernelDate, msBetween } from "#lib/dates.ts";
 import type { GivenFile } from "./match.ts";
 
 /** A container keeps running this long without its device, in case the device is only resetting. */

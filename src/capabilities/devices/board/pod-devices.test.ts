@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { type AgentBench, agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
-import { SimulatedDevices } from "../../../../test/support/capabilities/devices/board/simulated-devices.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { passTime } from "../../../../test/support/lib/pass-time.ts";
-import { label } from "../../../agent/pod/observed-pod.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { SimulatedDevices } from "#test/support/capabilities/devices/board/simulated-devices.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
 
 const resource = "devices.bramble.io/zigbee";
 const model = { vendor: "10C4", product: "ea60" };

@@ -1,6 +1,6 @@
 /** Messages that explain why a container does not get its device, and what to do. Pure. */
 
-import type { Problem } from "../../../agent/pod/container-status.ts";
+import type { Problem } from "#agent/pod/container-status.ts";
 import type { DeviceSpec } from "../contract/device.ts";
 import { notOfferedMessage } from "../contract/device-access.ts";
 import { describeDeviceMatch } from "../contract/device-match.ts";

@@ -1,20 +1,20 @@
 /** `bramble devices`: lists the boards' plugged devices, and names them so that pods can request them. */
 
 import type { Command } from "commander";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
-import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import type { CommandSet } from "../../../cli/command-set.ts";
-import { nameParser } from "../../../cli/option-values.ts";
-import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { successBody } from "../../../client/reply.ts";
-import { retryOnConflict } from "../../../client/retry-on-conflict.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { inParallel } from "../../../lib/in-parallel.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "#cli/cli-actions.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import { nameParser } from "#cli/option-values.ts";
+import { formatOption, type OutputFormat, textTable } from "#cli/output.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { successBody } from "#client/reply.ts";
+import { retryOnConflict } from "#client/retry-on-conflict.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import {
   boardDevicesSchema,
   devicesPath,

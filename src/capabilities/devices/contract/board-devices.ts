@@ -1,6 +1,6 @@
 /** A board's list of its plugged devices. Its strings come from the devices, and must not be trusted. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
+import { apiPath } from "#api/api-path.ts";
 import { matchesUsb, type UsbMatch } from "./device-access.ts";
 
 const pluggedDeviceSchema = z.object({

@@ -1,5 +1,5 @@
 /** The names by which pods ask for a Device, and the paths that a Device and a pod may name. */
-import type { TextRule } from "../../../api/validation/names.ts";
+import type { TextRule } from "#api/validation/names.ts";
 
 /** Among a container's limits: asks for the Device of that name. On a pod: the device's path in the containers. */
 export const devicePrefix = "devices.bramble.io/";

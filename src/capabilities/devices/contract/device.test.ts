@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { cells, created, createErrors, kindUnderTest } from "../../../../test/support/api/kind-under-test.ts";
-import { podWarnings } from "../../../api/effects/pod-warnings.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
+import { podWarnings } from "#api/effects/pod-warnings.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { cells, created, createErrors, kindUnderTest } from "#test/support/api/kind-under-test.ts";
 import { hostPathDeviceWarnings } from "./host-path-devices.ts";
 
 const resource = kindUnderTest("bramble.io/v1", "Device");

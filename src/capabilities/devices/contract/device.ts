@@ -1,15 +1,15 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { conditionSchema, findCondition } from "../../../api/meta/condition.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { define, definitionPrefix, flag, mapList, text, textList } from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
-import { validateEach, validateText } from "../../../api/validation/checks.ts";
-import { dnsLabel, dnsSubdomain, type TextRule } from "../../../api/validation/names.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { conditionSchema, findCondition } from "#api/meta/condition.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, definitionPrefix, flag, mapList, text, textList } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { type Cause, forbidden, invalid, required } from "#api/validation/cause.ts";
+import { validateEach, validateText } from "#api/validation/checks.ts";
+import { dnsLabel, dnsSubdomain, type TextRule } from "#api/validation/names.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
 import { describeDeviceMatch, pluggedCondition, usbFileTypes } from "./device-match.ts";
 import { checkDevicePath, everyNamespace } from "./device-names.ts";
 

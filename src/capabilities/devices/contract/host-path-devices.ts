@@ -1,6 +1,6 @@
 /** Finds `hostPath` volumes with device files that a container sees, but cannot open. */
-import type { Container } from "../../../api/kinds/container.ts";
-import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
 import { devicesOfContainer } from "./pod-devices.ts";
 
 /** The device files that the engine lets every container open. */

@@ -1,7 +1,7 @@
 /** Decides how a Device matches the hardware that the user has chosen. Pure. */
 
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { matchingDeviceNames, type NamedDevice, type PluggedDevice } from "./board-devices.ts";
 import type { DeviceSpec } from "./device.ts";
 import { matchesUsb } from "./device-access.ts";

@@ -1,7 +1,7 @@
 /** Finds the Devices in a pod's requests and in a board's resources. */
-import type { Container } from "../../../api/kinds/container.ts";
-import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
-import { quantityValue } from "../../../api/meta/quantity.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
 import { devicePrefix } from "./device-names.ts";
 
 type Amounts = Readonly<Record<string, string>>;

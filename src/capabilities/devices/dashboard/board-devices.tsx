@@ -1,8 +1,8 @@
 /** Lists the devices that are plugged into a board. The board scans them when this view asks. */
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { Nothing } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { Nothing } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
 import { listPluggedRows, PluggedTable } from "./plugged-table.tsx";
 import { listDevices, mayScan, scanBoard } from "./read-devices.ts";
 

@@ -1,5 +1,5 @@
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
 
 const BoardDevices = onDemand(() => import("./board-devices.tsx").then((code) => code.BoardDevices));
 const DevicesView = onDemand(() => import("./devices-view.tsx").then((code) => code.DevicesView));

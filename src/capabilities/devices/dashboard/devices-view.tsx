@@ -1,12 +1,12 @@
 /** The fleet's devices. `#/hardware/BOARD/PATH` is the form that names one. */
 import { useSignal } from "@preact/signals";
-import { listTemplates } from "../../../dashboard/link/list-templates.ts";
-import { useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import { Filter, Page } from "../../../dashboard/parts/page.tsx";
-import { type Answer, Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { boardsByName, isLoaded, seenNamespaces } from "../../../dashboard/store.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
+import { listTemplates } from "#dashboard/link/list-templates.ts";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import { Filter, Page } from "#dashboard/parts/page.tsx";
+import { type Answer, Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { boardsByName, isLoaded, seenNamespaces } from "#dashboard/store.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { NamedTable } from "./named-table.tsx";
 import { listPluggedRows, PluggedTable } from "./plugged-table.tsx";
 import { listDevices, mayScan, type Scan, type ShownDevice, scanBoards } from "./read-devices.ts";

@@ -1,14 +1,14 @@
 /** The named devices: where each is plugged in, which applications ask for it, and which are missing. */
 
-import { apiPath } from "../../../api/api-path.ts";
-import type { Template } from "../../../dashboard/link/list-templates.ts";
-import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { ApplicationLink } from "../../../dashboard/parts/application-link.tsx";
-import { ColumnHeads } from "../../../dashboard/parts/column-heads.tsx";
-import { Badge } from "../../../dashboard/parts/figures.tsx";
-import { Nothing } from "../../../dashboard/parts/page.tsx";
-import { formatCount } from "../../../dashboard/state/format-values.ts";
-import { session } from "../../../dashboard/store.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { Template } from "#dashboard/link/list-templates.ts";
+import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { ApplicationLink } from "#dashboard/parts/application-link.tsx";
+import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
+import { Badge } from "#dashboard/parts/figures.tsx";
+import { Nothing } from "#dashboard/parts/page.tsx";
+import { formatCount } from "#dashboard/state/format-values.ts";
+import { session } from "#dashboard/store.ts";
 import { explainDeviceRefusal } from "../contract/device-access.ts";
 import { describeDeviceMatch, pluggedCondition } from "../contract/device-match.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";

@@ -1,12 +1,12 @@
 /** Gives a plugged device a name, as `bramble devices name` does. */
-import { dnsLabel } from "../../../api/validation/names.ts";
-import type { PlannedChange } from "../../../dashboard/link/planned-change.ts";
-import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
-import { CheckField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import { useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import { Nothing } from "../../../dashboard/parts/page.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { dnsLabel } from "#api/validation/names.ts";
+import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { CheckField, TextField } from "#dashboard/parts/form/fields.tsx";
+import { useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { Nothing } from "#dashboard/parts/page.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { describeDeviceMatch } from "../contract/device-match.ts";
 import { findNameConflicts, planDeviceSpec } from "../contract/plan-naming.ts";
 import { deviceRights, listDevices, type Scan } from "./read-devices.ts";

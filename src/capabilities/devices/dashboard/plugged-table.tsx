@@ -1,7 +1,7 @@
 /** A table of plugged devices, with their names or a link that gives them one. */
-import { useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { ColumnHeads } from "../../../dashboard/parts/column-heads.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
 import { formatUsbIdentity, isWorthListing, matchingDeviceNames, type NamedDevice } from "../contract/board-devices.ts";
 import type { Sighting } from "../contract/plan-naming.ts";
 import { deviceRights } from "./read-devices.ts";

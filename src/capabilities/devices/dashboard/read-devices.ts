@@ -1,9 +1,9 @@
 /** Reads the Devices, and asks boards what is plugged into them. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { errorMessage } from "../../../dashboard/parts/actions.tsx";
-import { inParallel } from "../../../lib/in-parallel.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { errorMessage } from "#dashboard/parts/actions.tsx";
+import { inParallel } from "#lib/in-parallel.ts";
 import { boardDevicesSchema, devicesPath } from "../contract/board-devices.ts";
 import type { Sighting } from "../contract/plan-naming.ts";
 

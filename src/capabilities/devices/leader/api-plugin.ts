@@ -1,5 +1,5 @@
 /** The additions of this capability to the API server. */
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
 import { boardDevicesSchema } from "../contract/board-devices.ts";
 import { deviceResource } from "../contract/device.ts";
 import { hostPathDeviceWarnings } from "../contract/host-path-devices.ts";

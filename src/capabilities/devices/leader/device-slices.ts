@@ -1,10 +1,10 @@
 /** Adds Devices to each board's slice: the Devices tied to that board, and those that any board may have. */
 
-import type { SliceExtension } from "../../../boards/slice-extension.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import type { SliceExtension } from "#boards/slice-extension.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { memoize } from "#lib/memoize.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { type Device, deviceResource } from "../contract/device.ts";
 import { isDeviceResource } from "../contract/pod-devices.ts";
 

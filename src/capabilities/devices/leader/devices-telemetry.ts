@@ -1,8 +1,8 @@
 /** Reports Devices that no board has. Offline boards and ambiguous devices are reported separately. */
 
-import { findCondition } from "../../../api/meta/condition.ts";
-import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 import { type Device, deviceResource } from "../contract/device.ts";
 import { missingReason, pluggedCondition } from "../contract/device-match.ts";
 

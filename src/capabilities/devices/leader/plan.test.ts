@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { nodeSchema } from "../../../api/kinds/node.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
-import { healthAnnotation, healthText } from "../../../api/rules/board-health.ts";
+import { nodeSchema } from "#api/kinds/node.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { healthAnnotation, healthText } from "#api/rules/board-health.ts";
 import { deviceResource } from "../contract/device.ts";
 import { notOfferedMessage, unusableReason } from "../contract/device-access.ts";
 import { planDeviceStatus, planPodMoves } from "./plan.ts";

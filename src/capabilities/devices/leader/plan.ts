@@ -1,16 +1,16 @@
 /** Decides where a Device is, and which pods should follow it to another board. Pure. */
 
-import type { Node } from "../../../api/kinds/node.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
-import { isConditionTrue, withCondition } from "../../../api/meta/condition.ts";
-import { claimsOfPod } from "../../../api/pod-claims.ts";
-import { healthOf } from "../../../api/rules/board-health.ts";
-import { hasHostPortConflict } from "../../../api/rules/scheduling/host-port-conflict.ts";
-import { matchesNodeSelectorAndAffinity } from "../../../api/rules/scheduling/node-affinity.ts";
-import { otherAllocatable } from "../../../api/rules/scheduling/resource-demand.ts";
-import { hasSpace } from "../../../api/rules/scheduling/shortages.ts";
-import { toleratesTaints } from "../../../api/rules/scheduling/taints.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { isConditionTrue, withCondition } from "#api/meta/condition.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { healthOf } from "#api/rules/board-health.ts";
+import { hasHostPortConflict } from "#api/rules/scheduling/host-port-conflict.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import { otherAllocatable } from "#api/rules/scheduling/resource-demand.ts";
+import { hasSpace } from "#api/rules/scheduling/shortages.ts";
+import { toleratesTaints } from "#api/rules/scheduling/taints.ts";
 import type { Device } from "../contract/device.ts";
 import { notOfferedMessage, unusableReason } from "../contract/device-access.ts";
 import { describeDeviceMatch, missingReason, pluggedCondition } from "../contract/device-match.ts";

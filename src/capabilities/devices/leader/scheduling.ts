@@ -1,8 +1,8 @@
 /** Explains why a pod that requests Devices is not scheduled. A Node's resources show which Devices it has. Pure. */
 
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { otherAllocatable, podDemand } from "../../../api/rules/scheduling/resource-demand.ts";
-import type { Candidate } from "../../../scheduler/candidate.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { otherAllocatable, podDemand } from "#api/rules/scheduling/resource-demand.ts";
+import type { Candidate } from "#scheduler/candidate.ts";
 import type { Device } from "../contract/device.ts";
 import { explainDeviceRefusal } from "../contract/device-access.ts";
 import { describeDeviceMatch } from "../contract/device-match.ts";

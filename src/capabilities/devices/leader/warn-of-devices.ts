@@ -1,10 +1,10 @@
 /** Warns of pods and workloads that will wait for a Device. They are not refused, because the Device may be applied next. */
 
-import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { MutatingStep } from "../../../apiserver/admission/admission.ts";
-import { readCollection } from "../../../apiserver/storage/object-store.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { MutatingStep } from "#apiserver/admission/admission.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { type Device, deviceResource } from "../contract/device.ts";
 import { explainDeviceRefusal } from "../contract/device-access.ts";
 import { checkDevicePath, devicePathAnnotation } from "../contract/device-names.ts";

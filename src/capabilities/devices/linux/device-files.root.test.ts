@@ -2,8 +2,8 @@
 import { mkdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { type FakeRoot, fakeRoot } from "../../../../test/support/platform/host/fake-root.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { type FakeRoot, fakeRoot } from "#test/support/platform/host/fake-root.ts";
 import { boardDeviceFiles } from "./device-files.ts";
 
 const hub = "platform/scb/fd500000.pcie/pci0000:00/0000:00:00.0/0000:01:00.0/usb1/1-1";

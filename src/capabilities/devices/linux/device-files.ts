@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { mkdir, readdir, realpath, stat } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { runCommand } from "../../../platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import type { DeviceFile, DeviceFiles, PathContent } from "../board/ports.ts";
 import { checkDevicePath } from "../contract/device-names.ts";
 import { scanDevices } from "./scan-devices.ts";

@@ -1,6 +1,6 @@
-import { agentExtensionList, streamServersList } from "../../../agent/agent-services.ts";
-import { textServer } from "../../../agent/streams/stream-servers.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
+import { agentExtensionList, streamServersList } from "#agent/agent-services.ts";
+import { textServer } from "#agent/streams/stream-servers.ts";
+import { definePart } from "#platform/board/board-part.ts";
 import { devicesExtension } from "../board/agent-extension.ts";
 
 const loadFiles = async () => (await import("./device-files.ts")).boardDeviceFiles();

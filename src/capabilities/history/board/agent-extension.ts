@@ -1,14 +1,14 @@
 /** Notes what happens to pods while no voter sees it, and why the board shuts down. */
 
-import type { BoardContext } from "../../../agent/board-context.ts";
-import type { AgentExtension } from "../../../agent/extension.ts";
-import { workloadOf } from "../../../agent/pod/observed-pod.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { stoppedByOrder } from "../../../api/kinds/pod-disruption.ts";
-import type { PodStatus } from "../../../api/kinds/pod-status.ts";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { findGroup } from "../../../api/rules/applications/application-ref.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import type { BoardContext } from "#agent/board-context.ts";
+import type { AgentExtension } from "#agent/extension.ts";
+import { workloadOf } from "#agent/pod/observed-pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { stoppedByOrder } from "#api/kinds/pod-disruption.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import type { BoardJournal } from "./board-journal.ts";
 import type { Stop } from "./plan.ts";
 

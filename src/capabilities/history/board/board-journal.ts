@@ -1,11 +1,11 @@
 /** Keeps a board's journal on disk, and hands its notes to a voter until that confirms them. */
-import type { BoardContext } from "../../../agent/board-context.ts";
-import { doublingMs } from "../../../lib/backoff.ts";
-import { kernelMs } from "../../../lib/dates.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { FleetClock } from "../../../lib/fleet-clock.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import type { BoardContext } from "#agent/board-context.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import { kernelMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { FleetClock } from "#lib/fleet-clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { type BoardNote, type Happening, receiptSchema } from "../contract/board-notes.ts";
 import {
   addNote,

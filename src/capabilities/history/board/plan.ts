@@ -1,6 +1,6 @@
 /** A board's journal: how its last run ended, and the notes that no voter has yet. Pure. */
 import { z } from "zod";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { type BoardNote, type Happening, happeningSchema, type StartCause } from "../contract/board-notes.ts";
 
 const noteSchema = z.object({

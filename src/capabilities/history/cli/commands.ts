@@ -1,7 +1,7 @@
 /** `bramble history`. Its code is loaded when it is called. */
-import type { CommandSet } from "../../../cli/command-set.ts";
-import { namespacedCommand } from "../../../cli/objects/object-options.ts";
-import { formatOption } from "../../../cli/output.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import { namespacedCommand } from "#cli/objects/object-options.ts";
+import { formatOption } from "#cli/output.ts";
 import type { HistoryFlags } from "./show-history.ts";
 
 export const historyCommands: CommandSet = {

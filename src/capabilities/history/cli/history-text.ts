@@ -1,6 +1,6 @@
 /** The history as a table, in the terminal's time zone. */
-import { textTable } from "../../../cli/output.ts";
-import type { HistoryEntry } from "../../../protocol/telemetry/history-entry.ts";
+import { textTable } from "#cli/output.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 import { describeDuration } from "../contract/wording.ts";
 
 export function formatHistory(entries: readonly HistoryEntry[]): string {

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from "vitest";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import { HistoryFleet } from "../../../../test/support/history/history-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { HistoryFleet } from "#test/support/history/history-fleet.ts";
 
 async function openCommand() {
   vi.stubEnv("TZ", "Europe/Berlin");

@@ -1,16 +1,16 @@
 /** Finds what `bramble history` is asked about, and prints its entries. */
-import { apiPath } from "../../../api/api-path.ts";
-import { findObject } from "../../../api/requests/plain-objects.ts";
-import { hasStatus, httpStatus, type SendRequest } from "../../../api/send-request.ts";
-import type { CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import { findNamedApplication } from "../../../cli/objects/named-application.ts";
-import type { PlaceFlags } from "../../../cli/objects/object-options.ts";
-import { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { ElsewhereError } from "../../../cli/objects/other-namespace.ts";
-import type { OutputFormat } from "../../../cli/output.ts";
-import { createSender } from "../../../client/reply.ts";
-import { parseDurationMs } from "../../../lib/duration-text.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { apiPath } from "#api/api-path.ts";
+import { findObject } from "#api/requests/plain-objects.ts";
+import { hasStatus, httpStatus, type SendRequest } from "#api/send-request.ts";
+import type { CliActions, CliContext, FleetConnection } from "#cli/cli-actions.ts";
+import { findNamedApplication } from "#cli/objects/named-application.ts";
+import type { PlaceFlags } from "#cli/objects/object-options.ts";
+import { ObjectSession } from "#cli/objects/object-session.ts";
+import { ElsewhereError } from "#cli/objects/other-namespace.ts";
+import type { OutputFormat } from "#cli/output.ts";
+import { createSender } from "#client/reply.ts";
+import { parseDurationMs } from "#lib/duration-text.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type HistoryFilter, historyPath, readHistory } from "../contract/read-history.ts";
 import { listHistoryNotes } from "../contract/wording.ts";
 import { formatHistory } from "./history-text.ts";

@@ -1,6 +1,6 @@
 /** The messages with which a board hands in what only it has seen: `up/history`, and the answer `down/history`. */
 import { z } from "zod";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 
 const name = z.string().max(253);
 

@@ -1,6 +1,6 @@
 /** The request for the charts of a board or an application, and its answer. */
 import { z } from "zod";
-import type { ApplicationRef } from "../../../api/rules/applications/application-ref.ts";
+import type { ApplicationRef } from "#api/rules/applications/application-ref.ts";
 
 export const chartRangeNames = ["hour", "day", "month"] as const;
 export type ChartRange = (typeof chartRangeNames)[number];

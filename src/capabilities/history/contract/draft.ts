@@ -1,5 +1,5 @@
 /** How other code adds to the history. */
-import type { HistoryEntry } from "../../../protocol/telemetry/history-entry.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 
 type EntryType = "problem" | "absence" | "boot" | "change" | "update" | "move" | "backup" | "restore" | "alert";
 

@@ -1,7 +1,7 @@
 /** Reads the history, for the command and the dashboard. */
 import { z } from "zod";
-import type { SendRequest } from "../../../api/send-request.ts";
-import { historyEntrySchema } from "../../../protocol/telemetry/history-entry.ts";
+import type { SendRequest } from "#api/send-request.ts";
+import { historyEntrySchema } from "#protocol/telemetry/history-entry.ts";
 
 export const historyPath = "/bramble/v1/history";
 

@@ -1,6 +1,6 @@
 /** The words around the entries' titles, for the command and the dashboard. */
-import { formatDuration } from "../../../lib/duration-text.ts";
-import type { HistoryEntry } from "../../../protocol/telemetry/history-entry.ts";
+import { formatDuration } from "#lib/duration-text.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 import type { HistoryPage } from "./read-history.ts";
 
 /** Returns words such as `for 63 seconds` or `3 times in 12 minutes`; none for something that took no time. */

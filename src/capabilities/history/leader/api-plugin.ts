@@ -1,5 +1,5 @@
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import type { Clock } from "../../../lib/clock.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import type { Clock } from "#lib/clock.ts";
 import { historyPath } from "../contract/read-history.ts";
 import { ChangeRecorder } from "./changes/change-recorder.ts";
 import type { FleetHistory } from "./record/fleet-history.ts";

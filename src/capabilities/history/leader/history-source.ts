@@ -1,4 +1,4 @@
-import type { ExtensionContext, TelemetryAdditions } from "../../../telemetry/extension.ts";
+import type { ExtensionContext, TelemetryAdditions } from "#telemetry/extension.ts";
 import type { History } from "../contract/draft.ts";
 
 /** Finds entries in what a voter follows. Called once on each voter; `daemon/lists/history.ts` lists the sources. */

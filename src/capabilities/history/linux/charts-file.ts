@@ -7,10 +7,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { z } from "zod";
-import { hasErrorCode } from "../../../lib/errors.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
 import type { ChartsFile } from "../leader/charts/chart-saver.ts";
 import { type Excerpt, excerptSchema } from "../leader/charts/excerpt.ts";
 

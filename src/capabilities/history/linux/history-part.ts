@@ -2,11 +2,11 @@
 import { readFile } from "node:fs/promises";
 import { uptime } from "node:os";
 import { join } from "node:path";
-import { agentExtensionList } from "../../../agent/agent-services.ts";
-import { type BoardPart, definePart } from "../../../platform/board/board-part.ts";
-import { bramble } from "../../../platform/host/release.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
-import { wentBackInVainReason, wentBackReason } from "../../rollouts/contract/trial.ts";
+import { agentExtensionList } from "#agent/agent-services.ts";
+import { wentBackInVainReason, wentBackReason } from "#capabilities/rollouts/contract/trial.ts";
+import { type BoardPart, definePart } from "#platform/board/board-part.ts";
+import { bramble } from "#platform/host/release.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
 import { describePod, historyExtension } from "../board/agent-extension.ts";
 import { BoardJournal } from "../board/board-journal.ts";
 

@@ -1,14 +1,14 @@
 /** Extends the agent, so that all pods of a workload run the same image build, and the board downloads it. */
 
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import { VoterQuestions } from "../../../agent/link/voter-questions.ts";
-import { findBuild } from "../../../agent/pod/image.ts";
-import type { PodPull } from "../../../agent/pod/pod-hooks.ts";
-import type { EngineImage } from "../../../agent/ports/runtime.ts";
-import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
-import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
-import { type ImageAnswer, type ImageQuestion, imageAnswerSchema } from "../../../protocol/board-link.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import { VoterQuestions } from "#agent/link/voter-questions.ts";
+import { findBuild } from "#agent/pod/image.ts";
+import type { PodPull } from "#agent/pod/pod-hooks.ts";
+import type { EngineImage } from "#agent/ports/runtime.ts";
+import type { ImageBuild } from "#api/rules/images/image-build.ts";
+import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { type ImageAnswer, type ImageQuestion, imageAnswerSchema } from "#protocol/board-link.ts";
 import { acceptsAnyArchitecture } from "../contract/architectures.ts";
 import { restingImages } from "../contract/resting-images.ts";
 import { findBuildInSlice, findLoadedImage, shouldAskVoter } from "./choose-build.ts";

@@ -1,9 +1,9 @@
 /** The state and ports that a board's image code shares. */
 
-import type { Credentials } from "../../../agent/ports/images.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import type { KeyedMutex } from "../../../lib/keyed-mutex.ts";
-import type { Logger } from "../../../lib/logger.ts";
+import type { Credentials } from "#agent/ports/images.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { KeyedMutex } from "#lib/keyed-mutex.ts";
+import type { Logger } from "#lib/logger.ts";
 import type { ImageFetchers } from "../contract/image-fetchers.ts";
 import type { ImageSettings } from "../contract/image-settings.ts";
 import type { RateLimiter } from "./pace.ts";

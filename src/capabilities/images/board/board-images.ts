@@ -1,10 +1,10 @@
 /** Pulls images for a board's pods, stores loaded images for the fleet, and serves blobs to other boards. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { readBuildTag, repositoryOf } from "../../../api/rules/images/image-name.ts";
-import { delay } from "../../../lib/clock.ts";
-import { withDiskRemedy } from "../../../lib/disk-faults.ts";
-import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
+import { readBuildTag, repositoryOf } from "#api/rules/images/image-name.ts";
+import { delay } from "#lib/clock.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
 import type { SliceBuild } from "../contract/slice-images.ts";
 import type { BoardBlobs, BoardImagesOptions } from "./board-blobs.ts";
 import { checkStoredBuild, fetchWholeBuild } from "./fetch/copy-build.ts";

@@ -1,11 +1,11 @@
 /** Decides which build of an image a pod runs on this board, and when to ask the voter. Pure. */
 
-import type { SliceView } from "../../../agent/slice/slice-view.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
-import { fullImageName } from "../../../api/rules/images/image-name.ts";
-import { type ImageUse, imagePinName } from "../../../api/rules/images/pod-images.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { ImageBuild } from "#api/rules/images/image-build.ts";
+import { fullImageName } from "#api/rules/images/image-name.ts";
+import { type ImageUse, imagePinName } from "#api/rules/images/pod-images.ts";
 import { type SliceImage, sliceImageSchema, slicePinSchema } from "../contract/slice-images.ts";
 
 /** The loaded images that the board keeps, or that its pods name. */

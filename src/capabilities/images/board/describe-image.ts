@@ -1,6 +1,6 @@
 /** Resolves a tag to a build and its architectures. Writes nothing to disk. */
 import { z } from "zod";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { collectBytes, describeBlob, limitBytes } from "./bytes.ts";
 import {
   type Descriptor,

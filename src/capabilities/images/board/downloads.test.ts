@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { Downloads } from "./downloads.ts";
 
 const spec = { containers: [{ name: "main", image: "shop:1" }] };

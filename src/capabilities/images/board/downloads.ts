@@ -1,10 +1,10 @@
 /** Reports download progress: rarely as events, and often on the pods' telemetry topics, which are never stored. */
 
-import type { EventRecorder } from "../../../agent/events/event-recorder.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import type { PodDownload } from "../../../protocol/telemetry/carriers.ts";
+import type { EventRecorder } from "#agent/events/event-recorder.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { byteText } from "#lib/byte-text.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { PodDownload } from "#protocol/telemetry/carriers.ts";
 import type { FetchProgress } from "./ports.ts";
 
 export interface DownloadsOptions {

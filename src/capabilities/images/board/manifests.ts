@@ -1,8 +1,8 @@
 /** Reads and writes the documents of the OCI Image Format, and Docker's older ones of the same shape. Pure. */
 import { z } from "zod";
-import { FetchError } from "../../../agent/ports/images.ts";
-import { digestSchema } from "../../../api/rules/images/image-build.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import { FetchError } from "#agent/ports/images.ts";
+import { digestSchema } from "#api/rules/images/image-build.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { runnableArchitectures } from "../contract/architectures.ts";
 import { imageBytesMax } from "../contract/image-upload.ts";
 import type { Blob } from "./ports.ts";

@@ -1,5 +1,5 @@
 /** Limits the combined byte rate of several streams. */
-import { type Clock, delay } from "../../../lib/clock.ts";
+import { type Clock, delay } from "#lib/clock.ts";
 import type { Chunks } from "./ports.ts";
 
 /** Chunks are split into steps of this duration, so that a reader does not mistake a low rate for a stall. */

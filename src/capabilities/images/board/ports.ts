@@ -1,7 +1,7 @@
 /** The interfaces through which a board moves images: registries, other boards, and its engine. */
 
-import { type Credentials, FetchError, type FetchedImage, type FetchFailure } from "../../../agent/ports/images.ts";
-import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
+import { type Credentials, FetchError, type FetchedImage, type FetchFailure } from "#agent/ports/images.ts";
+import type { ImageBuild } from "#api/rules/images/image-build.ts";
 import type { DifferenceAnswer, DifferenceRequest } from "../contract/difference-requests.ts";
 
 /** A layer, a configuration, a manifest or an index, named by its content. */

@@ -1,6 +1,6 @@
 /** The actions behind `bramble image`. */
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import type { ApplyStep } from "../../../cli/objects/input-format.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
+import type { ApplyStep } from "#cli/objects/input-format.ts";
 import type { ImagePlatform } from "../contract/loaded-image.ts";
 import type { RegistryLogin } from "./store-login.ts";
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import { makePod } from "../../../../test/support/client/objects.ts";
-import type { ApiTransport } from "../../../api/exchange.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { makePod } from "#test/support/client/objects.ts";
 
 const copied = { type: "Copied", status: "False", reason: "Copying", lastTransitionTime: "2026-01-01T00:00:00Z" };
 const image = {

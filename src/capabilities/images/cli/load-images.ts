@@ -1,16 +1,16 @@
 /** `bramble image load`: sends each image to one board, records it, and waits until the storing boards have it. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
-import { shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
-import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import type { AdministratorFiles, CliContext } from "../../../cli/cli-actions.ts";
-import { ProgressBar } from "../../../cli/progress-bar.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { poll } from "../../../lib/poll.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { shortDigest, shortImageName } from "#api/rules/images/image-name.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import type { AdministratorFiles, CliContext } from "#cli/cli-actions.ts";
+import { ProgressBar } from "#cli/progress-bar.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { poll } from "#lib/poll.ts";
 import { runnableArchitectures } from "../contract/architectures.ts";
 import { estimateSiteCosts } from "../contract/estimate-site-costs.ts";
 import { formatSiteCosts } from "../contract/image-costs.ts";

@@ -1,15 +1,15 @@
 /** Stores a registry's login in a Secret, and gives it to the pods of a ServiceAccount. */
 
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
-import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { splitImageName } from "../../../api/rules/images/image-name.ts";
-import { type LoginPlace, loginSecretPrefix } from "../../../api/rules/images/stored-login.ts";
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { retryOnConflict } from "../../../client/retry-on-conflict.ts";
-import { hashName } from "../../../lib/hash-name.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { type Secret, secretResource } from "#api/kinds/secret.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { splitImageName } from "#api/rules/images/image-name.ts";
+import { type LoginPlace, loginSecretPrefix } from "#api/rules/images/stored-login.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { retryOnConflict } from "#client/retry-on-conflict.ts";
+import { hashName } from "#lib/hash-name.ts";
 
 export interface RegistryLogin {
   /** The host as in the names of images, such as `ghcr.io`. */

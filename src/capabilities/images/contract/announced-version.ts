@@ -1,13 +1,13 @@
 /** The leader announces a pod's next version on that pod, so that its board fetches the images in advance. */
 
 import { z } from "zod";
-import { containerSchema } from "../../../api/kinds/container.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import { nextVersionAnnotation } from "../../../api/pod-references.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import { memoizeByText } from "../../../lib/memoize-by-text.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import { containerSchema } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { nextVersionAnnotation } from "#api/pod-references.ts";
+import { memoize } from "#lib/memoize.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { anyArchitectureAnnotation } from "./architectures.ts";
 
 const windows = z.array(z.string()).readonly().optional();

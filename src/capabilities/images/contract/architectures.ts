@@ -1,5 +1,5 @@
 /** Which boards can run an image. */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 /** On a pod: `"true"` skips the architecture check, for emulators and images that declare a wrong architecture. */
 export const anyArchitectureAnnotation = "bramble.io/any-architecture";

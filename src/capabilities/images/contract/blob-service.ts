@@ -1,4 +1,4 @@
-import { defineService } from "../../../lib/parts/part-service.ts";
+import { defineService } from "#lib/parts/part-service.ts";
 
 /** Returns the path of a blob, if the board has all of it. */
 export type FindBlob = (digest: string) => Promise<string | undefined>;

@@ -3,7 +3,7 @@
  * field. The sender works in the background, and the board repeats its request until the answer is ready.
  */
 import { z } from "zod";
-import { digestSchema } from "../../../api/rules/images/image-build.ts";
+import { digestSchema } from "#api/rules/images/image-build.ts";
 import { blobSchema, imageBytesMax } from "./image-upload.ts";
 
 /** Smaller layers are always sent whole. */

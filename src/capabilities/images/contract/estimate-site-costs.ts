@@ -1,9 +1,9 @@
 /** Estimates what a build that was just loaded will cost each site that runs it. Pure. */
-import { groupIntoSites } from "../../../api/board-sites.ts";
-import { lacksFeature } from "../../../api/declared-features.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { imagesOfNode } from "../../../api/kinds/node-images.ts";
-import { repositoryOf, shortDigest } from "../../../api/rules/images/image-name.ts";
+import { groupIntoSites } from "#api/board-sites.ts";
+import { lacksFeature } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { imagesOfNode } from "#api/kinds/node-images.ts";
+import { repositoryOf, shortDigest } from "#api/rules/images/image-name.ts";
 import { runnableArchitectures } from "./architectures.ts";
 import type { SiteCost } from "./image-costs.ts";
 import { storedImagesAnnotation } from "./image-settings.ts";

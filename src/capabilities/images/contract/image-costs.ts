@@ -1,11 +1,11 @@
 /** What a build has cost the uplinks of the fleet's sites: the boards' reports, and their summary for people. Pure. */
 import { z } from "zod";
-import { groupIntoSites } from "../../../api/board-sites.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
-import { shortDigest } from "../../../api/rules/images/image-name.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { groupIntoSites } from "#api/board-sites.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { defineBoardReport } from "#api/meta/json-annotation.ts";
+import { shortDigest } from "#api/rules/images/image-name.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { toOneLine } from "#lib/one-line.ts";
 
 /** Set by the board: the bytes that its latest image builds have cost its uplink, and that differences have saved. */
 export const imageCostsAnnotation = "bramble.io/image-costs";

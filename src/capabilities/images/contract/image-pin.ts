@@ -1,14 +1,14 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { define, definitionPrefix, int64Value, requiredText, text, textList } from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { digestSchema } from "../../../api/rules/images/image-build.ts";
-import { imageOrigins, shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
-import { invalid } from "../../../api/validation/cause.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, definitionPrefix, int64Value, requiredText, text, textList } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { digestSchema } from "#api/rules/images/image-build.ts";
+import { imageOrigins, shortDigest, shortImageName } from "#api/rules/images/image-name.ts";
+import { invalid } from "#api/validation/cause.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
 
 const prefix = definitionPrefix.bramble;
 

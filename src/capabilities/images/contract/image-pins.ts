@@ -1,12 +1,12 @@
 /** Decides how long an ImagePin stays valid. */
 
-import type { Node } from "../../../api/kinds/node.ts";
-import { imagesOfNode } from "../../../api/kinds/node-images.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodActive } from "../../../api/kinds/pod-state.ts";
-import { fullImageName, imageOrigins } from "../../../api/rules/images/image-name.ts";
-import { imagePinName, imageUsesOf, namespacePinName } from "../../../api/rules/images/pod-images.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { imagesOfNode } from "#api/kinds/node-images.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { fullImageName, imageOrigins } from "#api/rules/images/image-name.ts";
+import { imagePinName, imageUsesOf, namespacePinName } from "#api/rules/images/pod-images.ts";
+import { memoize } from "#lib/memoize.ts";
 import { announcedPodPlaceholder, withNextPod } from "./announced-version.ts";
 import type { ImagePin } from "./image-pin.ts";
 

@@ -1,7 +1,7 @@
 /** Lists which boards have which images, for `bramble image list` and the dashboard. */
-import type { Node } from "../../../api/kinds/node.ts";
-import { imagesOfNode } from "../../../api/kinds/node-images.ts";
-import { fullImageName, shortImageName, withDigest } from "../../../api/rules/images/image-name.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { imagesOfNode } from "#api/kinds/node-images.ts";
+import { fullImageName, shortImageName, withDigest } from "#api/rules/images/image-name.ts";
 import type { LoadedImage } from "./loaded-image.ts";
 import { boardsWithLatestBuild, copiedCondition, storedBytes } from "./loaded-image-copies.ts";
 

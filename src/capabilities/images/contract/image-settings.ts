@@ -1,5 +1,5 @@
 /** How boards fetch and share images: a ConfigMap for the fleet, and a label and annotations for single boards. */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 export const imageSettingsMap = { namespace: "kube-system", name: "fleet-images" } as const;
 

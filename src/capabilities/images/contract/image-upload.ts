@@ -6,7 +6,7 @@
  * answers each with one line. A failure ends the session.
  */
 import { z } from "zod";
-import { digestSchema } from "../../../api/rules/images/image-build.ts";
+import { digestSchema } from "#api/rules/images/image-build.ts";
 
 export const uploadsPath = "/bramble/v1/images/";
 

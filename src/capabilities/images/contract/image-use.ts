@@ -1,5 +1,5 @@
 /** Tells whether an image is in use, for `bramble image remove` and the dashboard. Pure. */
-import { fullImageName } from "../../../api/rules/images/image-name.ts";
+import { fullImageName } from "#api/rules/images/image-name.ts";
 import { listDigestNames } from "./loaded-digests.ts";
 import type { LoadedImage } from "./loaded-image.ts";
 

@@ -6,9 +6,9 @@ import {
   readBuildTag,
   shortImageName,
   splitImageName,
-} from "../../../api/rules/images/image-name.ts";
-import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import { byteText } from "../../../lib/byte-text.ts";
+} from "#api/rules/images/image-name.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import { byteText } from "#lib/byte-text.ts";
 import { readImageSettings, sharesImages } from "./image-settings.ts";
 
 const digest = `sha256:${"a".repeat(64)}`;

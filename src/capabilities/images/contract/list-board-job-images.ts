@@ -1,9 +1,9 @@
 /** Lists the images that BoardJobs name. Their pods are not in the API, and their kind belongs to a higher layer. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
-import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
-import { httpStatus, ignoreStatus, type SendRequest } from "../../../api/send-request.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
 
 export interface BoardJobImage {
   readonly namespace: string;

@@ -2,9 +2,9 @@
  * Finds a loaded image by a digest. Loading writes new manifests, so a build has several digests: its own, and those of the
  * indexes and manifests in the archive.
  */
-import { fullImageName, splitImageName, withDigest } from "../../../api/rules/images/image-name.ts";
-import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import { fullImageName, splitImageName, withDigest } from "#api/rules/images/image-name.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import { memoize } from "#lib/memoize.ts";
 import type { ImagePlatform, LoadedImage, StoredBuild } from "./loaded-image.ts";
 
 /** The digests that the platforms had in their archives. */

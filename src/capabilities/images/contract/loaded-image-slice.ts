@@ -1,5 +1,5 @@
-import { contentVersion } from "../../../lib/content-version.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import type { LoadedImage } from "./loaded-image.ts";
 import type { SliceImage } from "./slice-images.ts";
 

@@ -1,27 +1,19 @@
 import { z } from "zod";
-import { lacksFeature } from "../../../api/declared-features.ts";
-import { defineResource } from "../../../api/define-resource.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { conditionSchema, findCondition } from "../../../api/meta/condition.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import {
-  define,
-  definitionPrefix,
-  int32Value,
-  int64Value,
-  mapList,
-  requiredText,
-  textList,
-} from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { digestSchema } from "../../../api/rules/images/image-build.ts";
-import { fullImageName, isImageName, shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
-import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import { type Cause, invalid } from "../../../api/validation/cause.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { lacksFeature } from "#api/declared-features.ts";
+import { defineResource } from "#api/define-resource.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { conditionSchema, findCondition } from "#api/meta/condition.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, definitionPrefix, int32Value, int64Value, mapList, requiredText, textList } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { digestSchema } from "#api/rules/images/image-build.ts";
+import { fullImageName, isImageName, shortDigest, shortImageName } from "#api/rules/images/image-name.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import { type Cause, invalid } from "#api/validation/cause.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
+import { byteText } from "#lib/byte-text.ts";
 import { boardsWithLatestBuild, copiedCondition, storedBytes } from "./loaded-image-copies.ts";
 
 const prefix = definitionPrefix.bramble;

@@ -1,9 +1,9 @@
 /** Chooses the board that receives an upload, and the layers that need not be sent. */
 
-import type { Node } from "../../../api/kinds/node.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
-import { repositoryOf, shortDigest } from "../../../api/rules/images/image-name.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { repositoryOf, shortDigest } from "#api/rules/images/image-name.ts";
+import { UsageError } from "#lib/errors.ts";
 import { meteredAnnotation, sharesImages, storedImagesAnnotation } from "./image-settings.ts";
 import { type LoadedImage, lacksLoadedImageSupport } from "./loaded-image.ts";
 

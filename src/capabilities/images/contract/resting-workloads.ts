@@ -1,12 +1,12 @@
 /** The workloads that need their images although they have no pod: CronJobs, and those that are stopped. */
-import { type DaemonSet, daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
-import { type Deployment, deploymentResource } from "../../../api/kinds/apps/deployment.ts";
-import { type StatefulSet, statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
-import { type CronJob, cronJobResource } from "../../../api/kinds/batch/cron-job.ts";
-import { type Job, jobResource } from "../../../api/kinds/batch/job.ts";
-import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { stoppedLabel } from "../../../api/rules/stopped-workload.ts";
+import { type DaemonSet, daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { type Deployment, deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { type StatefulSet, statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { type CronJob, cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { type Job, jobResource } from "#api/kinds/batch/job.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import type { Resource } from "#api/resource.ts";
+import { stoppedLabel } from "#api/rules/stopped-workload.ts";
 
 export type Workload = CronJob | DaemonSet | Deployment | Job | StatefulSet;
 

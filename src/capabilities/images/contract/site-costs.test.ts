@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { ownFeatures } from "../../../api/declared-features.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import { nodeResource } from "#api/kinds/node.ts";
 import { estimateSiteCosts } from "./estimate-site-costs.ts";
 import { addImageCost, formatSiteCosts, type ImageCost, imageCostsReport, sumReportedCosts } from "./image-costs.ts";
 

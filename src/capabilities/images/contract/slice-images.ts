@@ -1,6 +1,6 @@
 /** The schemas of ImagePins and LoadedImages in a slice. A board gets those that its pods use or that it stores. */
 import { z } from "zod";
-import { imageBuildSchema } from "../../../api/rules/images/image-build.ts";
+import { imageBuildSchema } from "#api/rules/images/image-build.ts";
 
 export const slicePinSchema = z.object({ spec: imageBuildSchema });
 

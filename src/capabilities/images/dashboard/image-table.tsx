@@ -1,12 +1,12 @@
 /** A table of images with their boards and applications, and buttons to deploy and remove them. */
 
-import { apiPath } from "../../../api/api-path.ts";
-import { fullImageName, shortDigest } from "../../../api/rules/images/image-name.ts";
-import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { Badge } from "../../../dashboard/parts/figures.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { formatBytes, formatCount } from "../../../dashboard/state/format-values.ts";
-import { pods, session, workloads } from "../../../dashboard/store.ts";
+import { apiPath } from "#api/api-path.ts";
+import { fullImageName, shortDigest } from "#api/rules/images/image-name.ts";
+import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { Badge } from "#dashboard/parts/figures.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { formatBytes, formatCount } from "#dashboard/state/format-values.ts";
+import { pods, session, workloads } from "#dashboard/store.ts";
 import type { ImageRow } from "../contract/image-rows.ts";
 import { describeRemovalRisk, listLoadedNames } from "../contract/image-use.ts";
 import type { BoardJobImage } from "../contract/list-board-job-images.ts";

@@ -1,11 +1,11 @@
 /** The images that are loaded into the fleet, and those that boards have from registries. */
 import { useSignal } from "@preact/signals";
-import { apiPath } from "../../../api/api-path.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { Command } from "../../../dashboard/parts/command.tsx";
-import { Filter, Nothing, Page } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { sortByName } from "../../../dashboard/state/by-name.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { Command } from "#dashboard/parts/command.tsx";
+import { Filter, Nothing, Page } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { sortByName } from "#dashboard/state/by-name.ts";
 import { buildImageRows } from "../contract/image-rows.ts";
 import { listBoardJobImages } from "../contract/list-board-job-images.ts";
 import type { LoadedImage } from "../contract/loaded-image.ts";

@@ -1,8 +1,8 @@
-import { createSiblingTest, nameWorkload } from "../../../api/rules/applications/application-name.ts";
-import { fullImageName } from "../../../api/rules/images/image-name.ts";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import type { PodState, WorkloadState } from "../../../dashboard/state/fleet-state.ts";
-import { omitDefaultNamespace } from "../../../dashboard/state/omit-default-namespace.ts";
+import { createSiblingTest, nameWorkload } from "#api/rules/applications/application-name.ts";
+import { fullImageName } from "#api/rules/images/image-name.ts";
+import { hrefOf } from "#dashboard/routes.ts";
+import type { PodState, WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { omitDefaultNamespace } from "#dashboard/state/omit-default-namespace.ts";
 import type { ImageUser } from "../contract/image-use.ts";
 import type { BoardJobImage } from "../contract/list-board-job-images.ts";
 

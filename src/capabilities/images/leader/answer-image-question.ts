@@ -1,12 +1,12 @@
 /** Answers a board's question about which build of an image a pod runs. Boards never decide that for each other. */
 
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
-import type { Informer } from "../../../client/informer.ts";
-import { type Clock, endsWithin } from "../../../lib/clock.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import type { BoardLinks, ImageAnswer, ImageQuestion } from "../../../protocol/board-link.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import type { Informer } from "#client/informer.ts";
+import { type Clock, endsWithin } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { BoardLinks, ImageAnswer, ImageQuestion } from "#protocol/board-link.ts";
 import { announcedPodPlaceholder, announcedVersion } from "../contract/announced-version.ts";
 import type { ImagePinner } from "./image-pinner.ts";
 

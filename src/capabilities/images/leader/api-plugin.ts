@@ -1,10 +1,10 @@
 /** The additions of this capability to the API server. */
 
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
-import type { RequestAttributes, Rights } from "../../../apiserver/authorization/request-attributes.ts";
-import type { RequestTarget } from "../../../apiserver/http/request-target.ts";
-import { nameAfterPrefix } from "../../../apiserver/streams/plugin-stream.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule, writeVerbs } from "#apiserver/authorization/bootstrap/rules.ts";
+import type { RequestAttributes, Rights } from "#apiserver/authorization/request-attributes.ts";
+import type { RequestTarget } from "#apiserver/http/request-target.ts";
+import { nameAfterPrefix } from "#apiserver/streams/plugin-stream.ts";
 import { blobRelaysPath } from "../contract/blob-relay.ts";
 import { uploadsPath } from "../contract/image-upload.ts";
 import { loadedImageResource } from "../contract/loaded-image.ts";

@@ -1,11 +1,11 @@
 /** Refuses mirrors and rates that the boards could not use. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import type { ConfigMap } from "../../../api/kinds/config-map.ts";
-import { isConfigMap } from "../../../api/kinds/kind-guards.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { forbidden } from "../../../api/validation/cause.ts";
-import { forKind } from "../../../apiserver/admission/admission.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ConfigMap } from "#api/kinds/config-map.ts";
+import { isConfigMap } from "#api/kinds/kind-guards.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { forbidden } from "#api/validation/cause.ts";
+import { forKind } from "#apiserver/admission/admission.ts";
 import { imageSettingsMap, readImageSettings } from "../contract/image-settings.ts";
 
 /** Returns the name of the ConfigMap whose keys this one replaces on some boards, if it does. */

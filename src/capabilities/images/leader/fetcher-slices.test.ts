@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from "vitest";
-import { SmallFleet } from "../../../../test/support/boards/small-fleet.ts";
-import { ownFeatures } from "../../../api/declared-features.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 
 const spec = (image: string) => ({ restartPolicy: "Never", containers: [{ name: "main", image }] });
 

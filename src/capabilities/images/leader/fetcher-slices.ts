@@ -1,13 +1,13 @@
 /** Tells the boards of metered sites who fetches registries' layers for them, and those fetchers from which repositories. */
-import { nodeResource } from "../../../api/kinds/node.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { repositoryOf } from "../../../api/rules/images/image-name.ts";
-import type { SliceContext } from "../../../boards/slice-extension.ts";
-import type { SliceHooks } from "../../../boards/slice-hooks.ts";
-import { oldAndNewObjects } from "../../../client/define-controller.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { repositoryOf } from "#api/rules/images/image-name.ts";
+import type { SliceContext } from "#boards/slice-extension.ts";
+import type { SliceHooks } from "#boards/slice-hooks.ts";
+import { oldAndNewObjects } from "#client/define-controller.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { type ImageFetchers, imageFetchersKey } from "../contract/image-fetchers.ts";
 import { type FetcherPlan, listFetcherFacts, planFetchers } from "./plan-fetchers.ts";
 

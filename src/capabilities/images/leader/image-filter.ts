@@ -1,12 +1,12 @@
 /** A scheduler filter: each image of the pod must have a build for the board's architecture. */
 
-import type { Node } from "../../../api/kinds/node.ts";
-import { imagesOfNode } from "../../../api/kinds/node-images.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { fullImageName, type ImageOrigin } from "../../../api/rules/images/image-name.ts";
-import { type ImageUse, imageUsesOf } from "../../../api/rules/images/pod-images.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import type { Candidate, Filter } from "../../../scheduler/candidate.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { imagesOfNode } from "#api/kinds/node-images.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { fullImageName, type ImageOrigin } from "#api/rules/images/image-name.ts";
+import { type ImageUse, imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { memoize } from "#lib/memoize.ts";
+import type { Candidate, Filter } from "#scheduler/candidate.ts";
 import { acceptsAnyArchitecture, runnableArchitectures } from "../contract/architectures.ts";
 import type { ImagePinner } from "./image-pinner.ts";
 

@@ -1,18 +1,18 @@
 /** Pins and the scheduler's knowledge of architectures, against a real API server. */
 
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
-import { nextVersionAnnotation } from "../../../api/pod-references.ts";
-import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { SharedInformers } from "../../../client/shared-informers.ts";
-import { runControllers } from "../../../controllers/start-controllers.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { seededRandom } from "../../../lib/random.ts";
-import { schedulerController } from "../../../scheduler/scheduler.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { nextVersionAnnotation } from "#api/pod-references.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { schedulerController } from "#scheduler/scheduler.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { announcedPodPlaceholder } from "../contract/announced-version.ts";
 import { imagePinResource } from "../contract/image-pin.ts";
 import { loadedImageResource } from "../contract/loaded-image.ts";

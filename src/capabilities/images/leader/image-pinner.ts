@@ -1,13 +1,13 @@
 /** Decides which build of an image a pod runs, and records that as an ImagePin, so that other boards get the same answer. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { fullImageName, isImageName } from "../../../api/rules/images/image-name.ts";
-import { type ImageUse, imagePinName, loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { isAlreadyExists, isConflict } from "../../../client/refusal.ts";
-import type { SharedInformers } from "../../../client/shared-informers.ts";
-import { type Clock, endsWithin } from "../../../lib/clock.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { fullImageName, isImageName } from "#api/rules/images/image-name.ts";
+import { type ImageUse, imagePinName, loadedImageName } from "#api/rules/images/pod-images.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { isAlreadyExists, isConflict } from "#client/refusal.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import { type Clock, endsWithin } from "#lib/clock.ts";
 import { type ImagePin, imagePinResource } from "../contract/image-pin.ts";
 import { isPinValid, pinKeysOf } from "../contract/image-pins.ts";
 import { listDigestNames, narrowToDigest } from "../contract/loaded-digests.ts";

@@ -1,16 +1,16 @@
 /** The LoadedImages, ImagePins and image settings of each board's slice, and the answers to its questions about tags. */
 
-import { configMapResource } from "../../../api/kinds/config-map.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { fullImageName } from "../../../api/rules/images/image-name.ts";
-import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
-import { fullObjectForBoard } from "../../../boards/slice/reductions.ts";
-import type { SliceContext } from "../../../boards/slice-extension.ts";
-import type { SliceHooks } from "../../../boards/slice-hooks.ts";
-import { oldAndNewObjects } from "../../../client/define-controller.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import { imageQuestionSchema, type SliceObject } from "../../../protocol/board-link.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { fullImageName } from "#api/rules/images/image-name.ts";
+import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { fullObjectForBoard } from "#boards/slice/reductions.ts";
+import type { SliceContext } from "#boards/slice-extension.ts";
+import type { SliceHooks } from "#boards/slice-hooks.ts";
+import { oldAndNewObjects } from "#client/define-controller.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { memoize } from "#lib/memoize.ts";
+import { imageQuestionSchema, type SliceObject } from "#protocol/board-link.ts";
 import { withNextPod } from "../contract/announced-version.ts";
 import { imageCostsAnnotation } from "../contract/image-costs.ts";
 import { type ImagePin, imagePinResource } from "../contract/image-pin.ts";

@@ -1,7 +1,7 @@
-import { nodeResource } from "../../../api/kinds/node.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
-import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { ControllerExtension } from "#controllers/controller-extension.ts";
+import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
 import { imagePinResource } from "../contract/image-pin.ts";
 import { loadedImageResource } from "../contract/loaded-image.ts";
 import { imageFilter, imagesToLookUp } from "./image-filter.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { ownFeatures } from "../../../api/declared-features.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import { nodeResource } from "#api/kinds/node.ts";
 import { planFetchers } from "./plan-fetchers.ts";
 
 function board(name: string, site: string, { annotations = {}, features = ownFeatures } = {}) {

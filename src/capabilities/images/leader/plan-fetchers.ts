@@ -1,9 +1,9 @@
 /** Chooses the boards that fetch registries' layers for metered sites. Pure. */
-import { lanAnnotation, siteLabel } from "../../../api/board-labels.ts";
-import { groupIntoSites } from "../../../api/board-sites.ts";
-import { declaresFeature } from "../../../api/declared-features.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { voterLabel } from "../../../api/rules/voter-roles.ts";
+import { lanAnnotation, siteLabel } from "#api/board-labels.ts";
+import { groupIntoSites } from "#api/board-sites.ts";
+import { declaresFeature } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { voterLabel } from "#api/rules/voter-roles.ts";
 import type { ImageFetchers } from "../contract/image-fetchers.ts";
 import { meteredAnnotation, sharesAnnotation, sharesImages } from "../contract/image-settings.ts";
 

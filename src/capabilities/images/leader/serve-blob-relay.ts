@@ -1,11 +1,11 @@
 /** Relays one connection between a board and another board's blob service (`contract/blob-relay.ts`). */
-import { ApiError } from "../../../api/api-error.ts";
-import { toApiError } from "../../../apiserver/streams/board-refusal.ts";
-import type { ByteLink } from "../../../apiserver/streams/byte-link.ts";
-import type { StreamSources, Upgrade } from "../../../apiserver/streams/upgrade.ts";
-import { acceptWebSocket } from "../../../apiserver/streams/websocket/accept-websocket.ts";
-import { webSocketLink } from "../../../apiserver/streams/websocket/websocket-link.ts";
-import type { BoardStream } from "../../../protocol/board-stream.ts";
+import { ApiError } from "#api/api-error.ts";
+import { toApiError } from "#apiserver/streams/board-refusal.ts";
+import type { ByteLink } from "#apiserver/streams/byte-link.ts";
+import type { StreamSources, Upgrade } from "#apiserver/streams/upgrade.ts";
+import { acceptWebSocket } from "#apiserver/streams/websocket/accept-websocket.ts";
+import { webSocketLink } from "#apiserver/streams/websocket/websocket-link.ts";
+import type { BoardStream } from "#protocol/board-stream.ts";
 
 /** Half of a voter's streams, so that logs and shells work during a rollout. */
 const relaysMax = 64;

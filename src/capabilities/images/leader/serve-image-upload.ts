@@ -1,11 +1,11 @@
 /** Relays an image upload between the client and the receiving board (`contract/image-upload.ts`). */
-import { ApiError } from "../../../api/api-error.ts";
-import { toApiError } from "../../../apiserver/streams/board-refusal.ts";
-import type { ByteLink } from "../../../apiserver/streams/byte-link.ts";
-import type { StreamSources, Upgrade } from "../../../apiserver/streams/upgrade.ts";
-import { acceptWebSocket } from "../../../apiserver/streams/websocket/accept-websocket.ts";
-import { webSocketLink } from "../../../apiserver/streams/websocket/websocket-link.ts";
-import type { BoardStream } from "../../../protocol/board-stream.ts";
+import { ApiError } from "#api/api-error.ts";
+import { toApiError } from "#apiserver/streams/board-refusal.ts";
+import type { ByteLink } from "#apiserver/streams/byte-link.ts";
+import type { StreamSources, Upgrade } from "#apiserver/streams/upgrade.ts";
+import { acceptWebSocket } from "#apiserver/streams/websocket/accept-websocket.ts";
+import { webSocketLink } from "#apiserver/streams/websocket/websocket-link.ts";
+import type { BoardStream } from "#protocol/board-stream.ts";
 
 /** Opens a stream to the board, or throws `ApiError`. Returns a function that accepts and relays the WebSocket. */
 export async function openImageUpload(

@@ -1,18 +1,18 @@
 /** Reaches the blob service of a board at another site through a voter, if the mesh does not lead there. */
 
 import { addAbortSignal } from "node:stream";
-import { FetchError } from "../../../agent/ports/images.ts";
-import { ApiError } from "../../../api/api-error.ts";
-import type { LinkWay } from "../../../api/link-way.ts";
-import { boardSocket } from "../../../apiserver/streams/proxy/board-socket.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { untilAborted } from "../../../lib/until-aborted.ts";
-import type { BoardPartContext } from "../../../platform/board/board-part.ts";
-import { listApiWays } from "../../../platform/host/api-ways.ts";
-import { isReachable } from "../../../platform/host/network/is-reachable.ts";
-import type { TlsCredentials } from "../../../platform/mqtt/tls-credentials.ts";
-import type { StreamEndpoint } from "../../../protocol/board-streams/stream-endpoint.ts";
+import { FetchError } from "#agent/ports/images.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { LinkWay } from "#api/link-way.ts";
+import { boardSocket } from "#apiserver/streams/proxy/board-socket.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
+import type { BoardPartContext } from "#platform/board/board-part.ts";
+import { listApiWays } from "#platform/host/api-ways.ts";
+import { isReachable } from "#platform/host/network/is-reachable.ts";
+import type { TlsCredentials } from "#platform/mqtt/tls-credentials.ts";
+import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
 import type { Peer } from "../board/ports.ts";
 import { blobRelaysPath } from "../contract/blob-relay.ts";
 import type { BlobListener, OpenRelay } from "./mesh-blobs.ts";
@@ -94,7 +94,7 @@ async function probeMesh(address: string, { isInMesh }: RelayOptions): Promise<b
 
 async function openRelay(way: LinkWay, peer: Peer, { node, credentials }: RelayOptions, signal: AbortSignal) {
   // Imported late, because most boards never need a relay.
-  const { openVoterStream } = await import("../../../platform/host/clients/voter-socket.ts");
+  const { openVoterStream } = await import("#platform/host/clients/voter-socket.ts");
   const user = { ...credentials(), server: `https://${way.server}`, isProxied: way.kind === "proxy" };
   const { stream, opened } = openVoterStream(user, `${blobRelaysPath}${peer.name}?from=${node}`);
   try {

@@ -3,19 +3,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, it, onTestFinished } from "vitest";
-import { ownArchitecture } from "../../../../scripts/write-image.ts";
-import { plainContainer } from "../../../../test/support/agent/plain-container.ts";
+import { ensureImage } from "#agent/pod/image.ts";
+import { isCardTag } from "#api/rules/images/image-name.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { ownArchitecture } from "#scripts/write-image.ts";
+import { plainContainer } from "#test/support/agent/plain-container.ts";
 import {
   dockerArchive,
   file,
   makeImage,
   ociArchive,
   shellLayer,
-} from "../../../../test/support/capabilities/images/board/made-image.ts";
-import { ensureImage } from "../../../agent/pod/image.ts";
-import { isCardTag } from "../../../api/rules/images/image-name.ts";
-import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
-import { openRuntime } from "../../../platform/docker/open-runtime.ts";
+} from "#test/support/capabilities/images/board/made-image.ts";
 import { loadBootImages } from "./boot-images.ts";
 import { openImageStore } from "./engines/open-image-store.ts";
 

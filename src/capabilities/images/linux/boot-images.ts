@@ -2,12 +2,12 @@
 
 import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { fullImageName, isImageName, shortImageName } from "../../../api/rules/images/image-name.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
-import { readLargeFile } from "../../../platform/host/large-files.ts";
-import { readBoardFacts } from "../../../platform/host/measurements/board-facts.ts";
-import { scratchParent } from "../../../platform/host/scratch-directory.ts";
+import { fullImageName, isImageName, shortImageName } from "#api/rules/images/image-name.ts";
+import { messageOf } from "#lib/errors.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { readLargeFile } from "#platform/host/large-files.ts";
+import { readBoardFacts } from "#platform/host/measurements/board-facts.ts";
+import { scratchParent } from "#platform/host/scratch-directory.ts";
 import { openArchive } from "../board/archive/open-archive.ts";
 import { type ArchiveImage, readImages } from "../board/archive/read-images.ts";
 import { loadArchiveImage } from "../board/engine/load-archive-image.ts";

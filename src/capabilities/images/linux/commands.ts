@@ -1,9 +1,9 @@
 /** The commands of images, and the steps that the commands of other capabilities use. */
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import type { CommandSet } from "../../../cli/command-set.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { untilAborted } from "../../../lib/until-aborted.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import type { ImageActions } from "../cli/image-actions.ts";
 import { addImageCommands } from "../cli/image-commands.ts";
 import { loadImage } from "../cli/load-images.ts";

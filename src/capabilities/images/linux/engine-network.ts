@@ -5,18 +5,13 @@ import type { Agent } from "node:http";
 import { join } from "node:path";
 import { createSecureContext, rootCertificates } from "node:tls";
 import { z } from "zod";
-import { FetchError } from "../../../agent/ports/images.ts";
-import { includesAddress, parseNetwork } from "../../../lib/ipv4.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
-import { loadDockerode } from "../../../platform/docker/load-dockerode.ts";
-import { findListeners } from "../../../platform/host/frozen-process.ts";
-import {
-  chooseProxy,
-  configuredProxies,
-  isUsableProxy,
-  type Proxies,
-} from "../../../platform/host/proxy-environment.ts";
-import { createAgent } from "../../../platform/http/proxy-agent.ts";
+import { FetchError } from "#agent/ports/images.ts";
+import { includesAddress, parseNetwork } from "#lib/ipv4.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
+import { loadDockerode } from "#platform/docker/load-dockerode.ts";
+import { findListeners } from "#platform/host/frozen-process.ts";
+import { chooseProxy, configuredProxies, isUsableProxy, type Proxies } from "#platform/host/proxy-environment.ts";
+import { createAgent } from "#platform/http/proxy-agent.ts";
 
 export interface EngineNetwork {
   /** Mirrors of Docker Hub. */

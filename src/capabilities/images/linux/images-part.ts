@@ -9,12 +9,12 @@ import {
   streamServersList,
   type Traffic,
   trafficFeed,
-} from "../../../agent/agent-services.ts";
-import type { Feed } from "../../../lib/feed.ts";
-import { Lazy } from "../../../lib/lazy.ts";
-import { optional } from "../../../lib/parts/part-service.ts";
-import { type BoardPartContext, definePart } from "../../../platform/board/board-part.ts";
-import type { BoardTelemetry } from "../../../protocol/telemetry/carriers.ts";
+} from "#agent/agent-services.ts";
+import type { Feed } from "#lib/feed.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { optional } from "#lib/parts/part-service.ts";
+import { type BoardPartContext, definePart } from "#platform/board/board-part.ts";
+import type { BoardTelemetry } from "#protocol/telemetry/carriers.ts";
 import { imagesExtension } from "../board/agent-extension.ts";
 import { loadedImages } from "../board/choose-build.ts";
 import type { DownloadsOptions } from "../board/downloads.ts";

@@ -1,8 +1,8 @@
 /** Lists a repository's tags, page by page (OCI Distribution Specification, "Listing Tags"). */
 import { z } from "zod";
-import { FetchError } from "../../../agent/ports/images.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { readLimitedBody } from "../../../platform/http/http-exchange.ts";
+import { FetchError } from "#agent/ports/images.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { readLimitedBody } from "#platform/http/http-exchange.ts";
 import type { TagFilter } from "../contract/registry-reader.ts";
 import type { RegistryEndpoint, RegistryRequest } from "./registry-endpoint.ts";
 

@@ -1,12 +1,12 @@
 /** Resolves a tag at its registry, with the same settings that the voter's board uses for a pull. */
 
-import { pullCredentials } from "../../../agent/pod/pull-credentials.ts";
-import { configMapResource } from "../../../api/kinds/config-map.ts";
-import type { Secret } from "../../../api/kinds/secret.ts";
-import { splitImageName } from "../../../api/rules/images/image-name.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { untilAborted } from "../../../lib/until-aborted.ts";
-import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
+import { pullCredentials } from "#agent/pod/pull-credentials.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { splitImageName } from "#api/rules/images/image-name.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
 import { imageSettingsMap, readImageSettings } from "../contract/image-settings.ts";
 import type { RegistryAccess, RegistryReader } from "../contract/registry-reader.ts";
 import type { LookUpImage } from "../leader/image-pinner.ts";

@@ -10,17 +10,17 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { addAbortSignal, type Duplex } from "node:stream";
 import { z } from "zod";
-import { FetchError } from "../../../agent/ports/images.ts";
-import { hasErrorCode } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import { FetchError } from "#agent/ports/images.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import {
   type Exchange,
   readLimitedBody,
   sendHttpRequest,
   streamBody,
   writeChunk,
-} from "../../../platform/http/http-exchange.ts";
-import { readSocket } from "../../../platform/http/read-socket.ts";
+} from "#platform/http/http-exchange.ts";
+import { readSocket } from "#platform/http/read-socket.ts";
 import type { BlobQuestion, BlobService, Chunks, Neighbours, Peer } from "../board/ports.ts";
 import { differenceAnswerSchema, holdAnswerMs } from "../contract/difference-requests.ts";
 import { blobSchema } from "../contract/image-upload.ts";

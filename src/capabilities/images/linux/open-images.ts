@@ -2,14 +2,14 @@
 
 import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { fullImageName, isImageName } from "../../../api/rules/images/image-name.ts";
-import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { untilAborted } from "../../../lib/until-aborted.ts";
-import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
-import { readLargeFile, withFreedBuffers } from "../../../platform/host/large-files.ts";
-import { localEngine } from "../../../platform/host/local-engine.ts";
-import { explainFullScratch, makeScratch } from "../../../platform/host/scratch-directory.ts";
+import { fullImageName, isImageName } from "#api/rules/images/image-name.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
+import { administratorTransport } from "#platform/host/clients/administrator.ts";
+import { readLargeFile, withFreedBuffers } from "#platform/host/large-files.ts";
+import { localEngine } from "#platform/host/local-engine.ts";
+import { explainFullScratch, makeScratch } from "#platform/host/scratch-directory.ts";
 import { type ArchiveSource, openArchive } from "../board/archive/open-archive.ts";
 import { type ArchiveImage, readImages } from "../board/archive/read-images.ts";
 import { sendImage } from "../board/upload/send-image.ts";

@@ -1,9 +1,9 @@
 /** Pulls from registries that throttle, fail for a moment, answer late or redirect. The waits are real, so the tests run side by side. */
 import type { ServerResponse } from "node:http";
 import { describe, expect, it } from "vitest";
-import { file, makeImage } from "../../../../test/support/capabilities/images/board/made-image.ts";
-import { TestRegistry } from "../../../../test/support/capabilities/images/board/test-registry.ts";
-import { plainNetwork, pull, TestSite } from "../../../../test/support/capabilities/images/board/test-site.ts";
+import { file, makeImage } from "#test/support/capabilities/images/board/made-image.ts";
+import { TestRegistry } from "#test/support/capabilities/images/board/test-registry.ts";
+import { plainNetwork, pull, TestSite } from "#test/support/capabilities/images/board/test-site.ts";
 import { registryRepository } from "./registry-repository.ts";
 
 const image = await makeImage([[file("version", "1")]]);

@@ -1,7 +1,7 @@
 /** One repository at one registry or mirror, by the OCI Distribution Specification: signs in, and follows redirects. */
 import type { Agent, IncomingHttpHeaders, IncomingMessage } from "node:http";
-import { type Credentials, FetchError, type RegistryCredential } from "../../../agent/ports/images.ts";
-import { discardBody, type Exchange, followRedirects, isConnectionLost } from "../../../platform/http/http-exchange.ts";
+import { type Credentials, FetchError, type RegistryCredential } from "#agent/ports/images.ts";
+import { discardBody, type Exchange, followRedirects, isConnectionLost } from "#platform/http/http-exchange.ts";
 import { createHttpAgent, type EngineNetwork, isInsecureRegistry } from "./engine-network.ts";
 import {
   BusyRegistryError,

@@ -1,9 +1,9 @@
 /** The `Repository` port: a repository at the fleet's mirrors, the engine's, and its own registry, in this order. */
 
 import type { IncomingMessage } from "node:http";
-import { type Credentials, FetchError } from "../../../agent/ports/images.ts";
-import { digestPattern, splitImageName } from "../../../api/rules/images/image-name.ts";
-import { type Exchange, readLimitedBody, streamBody } from "../../../platform/http/http-exchange.ts";
+import { type Credentials, FetchError } from "#agent/ports/images.ts";
+import { digestPattern, splitImageName } from "#api/rules/images/image-name.ts";
+import { type Exchange, readLimitedBody, streamBody } from "#platform/http/http-exchange.ts";
 import { describeBlob } from "../board/bytes.ts";
 import { documentBytesMax, mediaTypes } from "../board/manifests.ts";
 import { type Blob, type Chunks, isFetchFailure, type Repository } from "../board/ports.ts";

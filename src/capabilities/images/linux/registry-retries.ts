@@ -1,10 +1,10 @@
 /** Repeats a request to a registry after a momentary fault: a 429, a server error, or a lost connection. */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
-import { FetchError } from "../../../agent/ports/images.ts";
-import { backoffMs } from "../../../lib/backoff.ts";
-import { delay } from "../../../lib/clock.ts";
-import { systemClock, systemRandom } from "../../../platform/host/system-clock.ts";
-import { isConnectionLost } from "../../../platform/http/http-exchange.ts";
+import { FetchError } from "#agent/ports/images.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import { delay } from "#lib/clock.ts";
+import { systemClock, systemRandom } from "#platform/host/system-clock.ts";
+import { isConnectionLost } from "#platform/http/http-exchange.ts";
 
 const pauses = { delayMsMin: 250, delayMsMax: 4_000 };
 /** A throttled request is repeated for about six seconds. A failing server is left sooner, as another may have the image. */

@@ -1,14 +1,9 @@
 /** Answers a registry's challenge: with the password itself, or with a token from the service that the challenge names. */
 import type { IncomingMessage } from "node:http";
 import { z } from "zod";
-import { FetchError, type RegistryCredential } from "../../../agent/ports/images.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import {
-  basicAuthorization,
-  type Exchange,
-  followRedirects,
-  readLimitedBody,
-} from "../../../platform/http/http-exchange.ts";
+import { FetchError, type RegistryCredential } from "#agent/ports/images.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { basicAuthorization, type Exchange, followRedirects, readLimitedBody } from "#platform/http/http-exchange.ts";
 import { rejectBusyResponse } from "./registry-retries.ts";
 
 export interface Challenge {

@@ -3,10 +3,10 @@
  * server from a dead link, small probes are sent meanwhile. The wait goes on only while the server answers them.
  */
 import type { IncomingMessage } from "node:http";
-import { FetchError } from "../../../agent/ports/images.ts";
-import { delay, startDeadline } from "../../../lib/clock.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
-import { discardBody, type Exchange, sendHttpRequest, timeoutError } from "../../../platform/http/http-exchange.ts";
+import { FetchError } from "#agent/ports/images.ts";
+import { delay, startDeadline } from "#lib/clock.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { discardBody, type Exchange, sendHttpRequest, timeoutError } from "#platform/http/http-exchange.ts";
 
 const answerMinutesMax = 10;
 const probeEveryMs = 4_000;

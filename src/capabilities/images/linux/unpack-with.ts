@@ -1,9 +1,9 @@
 /** The `UnpackWith` port, and the output of other programs as a stream. */
 import { pipeline } from "node:stream/promises";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { type Command, startProcess } from "../../../platform/host/child-process.ts";
-import { commandEnvironment, isInstalled } from "../../../platform/host/run-command.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { type Command, startProcess } from "#platform/host/child-process.ts";
+import { commandEnvironment, isInstalled } from "#platform/host/run-command.ts";
 import type { UnpackWith } from "../board/ports.ts";
 
 export const unpackWith: UnpackWith = (program, packed) => {

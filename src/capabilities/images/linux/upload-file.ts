@@ -1,8 +1,8 @@
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import { countBytes } from "../../../lib/counted.ts";
-import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
-import { withFreedBuffers } from "../../../platform/host/large-files.ts";
-import { explainFullScratch } from "../../../platform/host/scratch-directory.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
+import { countBytes } from "#lib/counted.ts";
+import { administratorTransport } from "#platform/host/clients/administrator.ts";
+import { withFreedBuffers } from "#platform/host/large-files.ts";
+import { explainFullScratch } from "#platform/host/scratch-directory.ts";
 import { gzipChunks } from "../board/archive/compression.ts";
 import { readRange, writeAndHashFile } from "../board/bytes.ts";
 import { sendFile } from "../board/upload/send-file.ts";

@@ -1,8 +1,8 @@
 /** The client's WebSocket for uploading an image to a board (`contract/image-upload.ts`). */
 import { on } from "node:events";
-import type { KubeconfigUser } from "../../../platform/host/clients/read-kubeconfig.ts";
-import { openVoterSocket } from "../../../platform/host/clients/voter-socket.ts";
-import { bufferCollector } from "../../../platform/host/heap-tuning.ts";
+import type { KubeconfigUser } from "#platform/host/clients/read-kubeconfig.ts";
+import { openVoterSocket } from "#platform/host/clients/voter-socket.ts";
+import { bufferCollector } from "#platform/host/heap-tuning.ts";
 import type { UploadLink } from "../board/upload/upload-link.ts";
 import { uploadsPath } from "../contract/image-upload.ts";
 

@@ -3,11 +3,11 @@ import * as fs from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { z } from "zod";
-import { hasErrorCode, UsageError } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { readUserFile } from "../../../lib/read-user-file.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
+import { hasErrorCode, UsageError } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { readUserFile } from "#lib/read-user-file.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import type { RegistryLogin } from "../cli/store-login.ts";
 
 const loginFileSchema = z.object({

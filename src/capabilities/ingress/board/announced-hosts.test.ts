@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { anIngress, aRule } from "../../../../test/support/capabilities/ingress/contract/ingresses.ts";
+import { anIngress, aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
 import { listLocalNames, warnOfLocalNames } from "../contract/local-names.ts";
 import { listBoardNames, planHosts, planTurnMs } from "./announced-hosts.ts";
 

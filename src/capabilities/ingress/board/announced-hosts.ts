@@ -1,6 +1,6 @@
 /** Plans what a board announces on one of its LANs, and how soon it answers there. Pure. */
-import { includesAddress, type Prefix } from "../../../lib/ipv4.ts";
-import type { LanBoard } from "../../../network/lan-addresses/plan.ts";
+import { includesAddress, type Prefix } from "#lib/ipv4.ts";
+import type { LanBoard } from "#network/lan-addresses/plan.ts";
 import type { LocalSite } from "./ingress-view.ts";
 
 /** The time in which the other boards hear a board's answer. */

@@ -1,16 +1,16 @@
 /** Collects a board's Ingresses, Services and certificates, and computes the desired state of its proxy. */
 
-import { hostPortsOf } from "../../../api/kinds/host-ports.ts";
-import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
-import { type IngressClass, ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
-import { type Node, nodeSchema } from "../../../api/kinds/node.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
-import { secretSchema } from "../../../api/kinds/secret.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../api/resource.ts";
-import type { BoardService, BoardServiceChange } from "../../../api/services/board-service.ts";
-import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
-import type { FleetChange } from "../../../protocol/fleet-part.ts";
+import { hostPortsOf } from "#api/kinds/host-ports.ts";
+import { type Ingress, ingressResource } from "#api/kinds/networking/ingress.ts";
+import { type IngressClass, ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import { type Node, nodeSchema } from "#api/kinds/node.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { secretSchema } from "#api/kinds/secret.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import type { BoardService, BoardServiceChange } from "#api/services/board-service.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import type { FleetChange } from "#protocol/fleet-part.ts";
 import { withoutYieldedHosts } from "../contract/board-hosts.ts";
 import {
   compareOldestFirst,

@@ -1,8 +1,8 @@
 /** Renders one HAProxy backend: the request rules and the servers of a pool. */
 
-import { forbiddenTargets } from "../../../api/services/usable-endpoints.ts";
-import { parseAddress } from "../../../lib/ipv4.ts";
-import { localNetworks } from "../../../lib/private-networks.ts";
+import { forbiddenTargets } from "#api/services/usable-endpoints.ts";
+import { parseAddress } from "#lib/ipv4.ts";
+import { localNetworks } from "#lib/private-networks.ts";
 import type { ExternalServer } from "../contract/external-server.ts";
 import type { BackendProtocol, IngressSettings } from "../contract/ingress-settings.ts";
 import { escapeAsHex } from "../contract/path-pattern.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { aClass } from "../../../../test/support/capabilities/ingress/contract/ingresses.ts";
-import { anEndpoint, aService } from "../../../../test/support/capabilities/names/board/services.ts";
-import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
-import type { BoardService } from "../../../api/services/board-service.ts";
+import { type Ingress, ingressResource } from "#api/kinds/networking/ingress.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { aClass } from "#test/support/capabilities/ingress/contract/ingresses.ts";
+import { anEndpoint, aService } from "#test/support/capabilities/names/board/services.ts";
 import { renderProxy } from "./proxy-config.ts";
 import { planProxy } from "./proxy-plan.ts";
 import { assignSlots } from "./server-slots.ts";

@@ -3,7 +3,7 @@
  * (`RoutePath.key`), so that an Ingress cannot inject settings.
  */
 
-import { hashName } from "../../../lib/hash-name.ts";
+import { hashName } from "#lib/hash-name.ts";
 import { anyHost } from "../contract/ingress-routes.ts";
 import { defaultIngressSettings } from "../contract/ingress-settings.ts";
 import { renderUserLists } from "./access-config.ts";

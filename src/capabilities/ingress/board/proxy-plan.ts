@@ -1,14 +1,14 @@
 /** Plans the board's proxy from its Ingresses and Services: the routes, and the servers that answer them. */
 
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
-import type { IngressClass } from "../../../api/kinds/networking/ingress-class.ts";
-import type { BoardService } from "../../../api/services/board-service.ts";
-import { clusterDomain } from "../../../api/services/cluster-dns.ts";
-import { findServicePort } from "../../../api/services/ingress-backend.ts";
-import { rankEndpoints, usableTargets } from "../../../api/services/usable-endpoints.ts";
-import { canonicalJson } from "../../../lib/canonical-json.ts";
-import { hashName } from "../../../lib/hash-name.ts";
-import { listServiceAliases } from "../../compose/contract/annotations.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { IngressClass } from "#api/kinds/networking/ingress-class.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { clusterDomain } from "#api/services/cluster-dns.ts";
+import { findServicePort } from "#api/services/ingress-backend.ts";
+import { rankEndpoints, usableTargets } from "#api/services/usable-endpoints.ts";
+import { listServiceAliases } from "#capabilities/compose/contract/annotations.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
+import { hashName } from "#lib/hash-name.ts";
 import type { ClassSettings } from "../contract/class-settings.ts";
 import { classSettings } from "../contract/class-settings.ts";
 import { followExternalNames } from "../contract/external-names.ts";

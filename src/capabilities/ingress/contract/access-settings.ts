@@ -1,8 +1,8 @@
 /** Reads the access restrictions of an Ingress. If one of them cannot be enforced, all requests are refused. */
 
-import { dnsSubdomain } from "../../../api/validation/names.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { dnsSubdomain } from "#api/validation/names.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { readAddressList } from "./address-list.ts";
 import { type AuthUrl, readAuthUrl, readSignInUrl } from "./sign-in-url.ts";
 

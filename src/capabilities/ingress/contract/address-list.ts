@@ -1,7 +1,7 @@
 /** Reads lists of addresses and networks as people write them into annotations. */
 
-import { isIpAddress } from "../../../api/validation/network.ts";
-import { formatPrefix, parseNetwork } from "../../../lib/ipv4.ts";
+import { isIpAddress } from "#api/validation/network.ts";
+import { formatPrefix, parseNetwork } from "#lib/ipv4.ts";
 
 /** Returns the networks in canonical form, or why the text is invalid. */
 export function readAddressList(text: string): readonly string[] | string {

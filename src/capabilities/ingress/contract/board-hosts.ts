@@ -1,7 +1,7 @@
 /** The hosts under which people reach a board, which an Ingress may take only with a right in the whole fleet. */
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { serverNamesAnnotation } from "../../../api/mesh-annotations.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { serverNamesAnnotation } from "#api/mesh-annotations.ts";
 
 /** On an Ingress, by the fleet: its hosts that are served only while no board has that name, as a user has added them. */
 export const yieldsAnnotation = "bramble.io/yields-to-boards";

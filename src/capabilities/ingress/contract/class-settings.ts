@@ -1,8 +1,8 @@
 /** Reads the annotations of an IngressClass, which apply to all of its sites. */
 
-import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
-import { type Cause, invalid } from "../../../api/validation/cause.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { type Cause, invalid } from "#api/validation/cause.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { readAddressList } from "./address-list.ts";
 
 /** On an IngressClass: other classes, such as `traefik,nginx`. It serves their Ingresses while they do not exist. */

@@ -1,5 +1,5 @@
 /** Follows the names of ExternalName Services, which may lead to other Services of the fleet. */
-import { clusterDomain } from "../../../api/services/cluster-dns.ts";
+import { clusterDomain } from "#api/services/cluster-dns.ts";
 
 export interface ServiceName {
   readonly namespace: string;

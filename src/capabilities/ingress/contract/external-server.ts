@@ -1,8 +1,8 @@
 /** Finds the server to which an ExternalName Service leads an Ingress. */
 
-import { type BackendPort, findServicePort } from "../../../api/services/ingress-backend.ts";
-import { dnsSubdomain } from "../../../api/validation/names.ts";
-import { parseAddress } from "../../../lib/ipv4.ts";
+import { type BackendPort, findServicePort } from "#api/services/ingress-backend.ts";
+import { dnsSubdomain } from "#api/validation/names.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 
 /** The server behind an ExternalName Service. Its address is resolved for each request. */
 export interface ExternalServer {

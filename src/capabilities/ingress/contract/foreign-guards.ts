@@ -9,7 +9,7 @@
  * | ingress-nginx or Bramble, or a proxy on a Service | if it has a word about access, also an ambiguous one |
  * | anything else | if it has an unambiguous word about access |
  */
-import { ownValue } from "../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 type Annotations = Readonly<Record<string, string>>;
 

@@ -2,9 +2,9 @@
  * Finds the Services of other namespaces that the proxy calls for an Ingress. Such calls bypass the passwords of those
  * Services' own Ingresses, and NetworkPolicies that admit the proxy.
  */
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
-import type { Service } from "../../../api/kinds/service.ts";
-import { parseAddress } from "../../../lib/ipv4.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 import { followExternalNames, type ServiceName, serviceOfHost } from "./external-names.ts";
 import { computeIngressRoutes, type IngressRoute } from "./ingress-routes.ts";
 import { type ForeignUse, isSharedWith, sharedWithAnnotation } from "./sharing.ts";

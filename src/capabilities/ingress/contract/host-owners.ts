@@ -1,5 +1,5 @@
 /** A host belongs to the namespace of the oldest Ingress that names it. Finds the Ingresses that use others' hosts. */
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
 import { anyHost, computeIngressRoutes, ingressKey } from "./ingress-routes.ts";
 import { type ForeignUse, isSharedWith, sharedWithAnnotation } from "./sharing.ts";
 

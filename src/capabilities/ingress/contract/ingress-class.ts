@@ -1,10 +1,10 @@
 /** Decides which IngressClass an Ingress belongs to, and which boards serve a class. */
 
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
-import type { IngressClass } from "../../../api/kinds/networking/ingress-class.ts";
-import { type Labels, matchesRequirements } from "../../../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { IngressClass } from "#api/kinds/networking/ingress-class.ts";
+import { type Labels, matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { alsoServesAnnotation, classSettings } from "./class-settings.ts";
 
 /** The class that every fleet has. */

@@ -1,7 +1,7 @@
 /** The certificates and passwords of the Ingresses that a stolen board served. */
-import { ingressResource } from "../../../api/kinds/networking/ingress.ts";
-import { ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
-import { type HoldingFinder, secretHolding } from "../../theft/contract/holding.ts";
+import { ingressResource } from "#api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import { type HoldingFinder, secretHolding } from "#capabilities/theft/contract/holding.ts";
 import { servedIngresses } from "./ingress-class.ts";
 import { certificateSecrets, secretsOfIngress } from "./ingress-routes.ts";
 

@@ -1,6 +1,6 @@
 /** Lists the routes of a board's Ingresses, and the Ingresses that request something unsupported. */
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
-import type { IngressBackend } from "../../../api/kinds/networking/ingress-spec.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { IngressBackend } from "#api/kinds/networking/ingress-spec.ts";
 import { serveWithoutAnnotation, waivedRestrictionKeys } from "./foreign-guards.ts";
 import { type IngressSettings, readIngressSettings } from "./ingress-settings.ts";
 import { pathLengthMax, type RoutePath, readRoutePath } from "./route-path.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { aClass, anIngress, aRule } from "../../../../test/support/capabilities/ingress/contract/ingresses.ts";
+import { aClass, anIngress, aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
 import { defaultIngressClass, findIngressClass, servesClass } from "./ingress-class.ts";
 import { computeIngressRoutes } from "./ingress-routes.ts";
 

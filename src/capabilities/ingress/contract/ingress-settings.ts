@@ -3,9 +3,9 @@
  * where the meaning is the same.
  */
 
-import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
-import { dnsSubdomain } from "../../../api/validation/names.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { dnsSubdomain } from "#api/validation/names.ts";
+import { ownValue } from "#lib/own-value.ts";
 import {
   type AccessAnnotation,
   type AccessSettings,

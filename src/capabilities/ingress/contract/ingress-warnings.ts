@@ -1,4 +1,4 @@
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
 import { computeIngressRoutes, type ServiceGuards } from "./ingress-routes.ts";
 import { readIngressSettings } from "./ingress-settings.ts";
 import { warnOfLocalNames } from "./local-names.ts";

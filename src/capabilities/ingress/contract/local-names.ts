@@ -1,6 +1,6 @@
 /** The hosts of Ingresses that boards announce by multicast DNS. */
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
-import type { Node } from "../../../api/kinds/node.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { Node } from "#api/kinds/node.ts";
 
 /** On Nodes, by the board: the `.local` hosts of Ingresses that it leaves to a board or another device of its LAN. */
 export const takenNamesAnnotation = "bramble.io/taken-names";

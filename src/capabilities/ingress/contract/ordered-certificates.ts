@@ -1,8 +1,8 @@
 /** The certificates that Bramble orders for an Ingress by ACME (RFC 8555). */
 
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
-import type { IngressClass } from "../../../api/kinds/networking/ingress-class.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { IngressClass } from "#api/kinds/networking/ingress-class.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { anyHost } from "./ingress-routes.ts";
 import { readIngressSettings } from "./ingress-settings.ts";
 

@@ -1,8 +1,8 @@
 /** Reads the users of a site from a Secret, as `htpasswd` writes them. */
 
-import { bytesOfBase64 } from "../../../api/meta/base64.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { textOfBytes, UnreadableTextError } from "../../../lib/text-of-bytes.ts";
+import { bytesOfBase64 } from "#api/meta/base64.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { PasswordSettings } from "./access-settings.ts";
 
 /** Hashes of passwords by user. */

@@ -1,5 +1,5 @@
 /** Parses Ingress paths: which requests they match, and which parts of a request's path a rewrite may use. */
-import type { IngressPath } from "../../../api/kinds/networking/ingress-spec.ts";
+import type { IngressPath } from "#api/kinds/networking/ingress-spec.ts";
 import { readPathPattern } from "./path-pattern.ts";
 
 export interface RoutePath {

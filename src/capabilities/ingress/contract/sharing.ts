@@ -1,6 +1,6 @@
 /** How a namespace allows the Ingresses of other namespaces to use its hosts and Services. */
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import type { IngressProblem } from "./ingress-routes.ts";
 
 /** On an Ingress or Service: the namespaces whose Ingresses may use its hosts or reach it, as `blog,team`, or `*`. */

@@ -1,5 +1,5 @@
 /** Reads the addresses of a sign-in service. They may have nginx's variables, which the proxy fills in for each request. */
-import { dnsSubdomain } from "../../../api/validation/names.ts";
+import { dnsSubdomain } from "#api/validation/names.ts";
 
 export interface AuthUrl {
   readonly isHttps: boolean;

@@ -1,7 +1,7 @@
 /** The additions of this capability to the API server. */
 
-import { ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
-import type { ApiPlugin, FirstObject, StartingFleet } from "../../../apiserver/api-plugin.ts";
+import { ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import type { ApiPlugin, FirstObject, StartingFleet } from "#apiserver/api-plugin.ts";
 import { alsoServesAnnotation, ipv6Annotation, validateClassSettings } from "../contract/class-settings.ts";
 import {
   defaultClassAnnotation,

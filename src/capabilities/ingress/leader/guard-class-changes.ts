@@ -3,17 +3,17 @@
  * to serve one that its author could not have got served.
  */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { isIngressClass } from "../../../api/kinds/kind-guards.ts";
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
-import { ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { roleBindingResource } from "../../../api/kinds/rbac/role-binding.ts";
-import { mayHaveLimitedUsers } from "../../../api/rules/pod-security/namespace-policies.ts";
-import type { AdmissionContext, Submitted, ValidatingStep } from "../../../apiserver/admission/admission.ts";
-import { objectKey } from "../../../apiserver/storage/object-key.ts";
-import { readCollection } from "../../../apiserver/storage/object-store.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isIngressClass } from "#api/kinds/kind-guards.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { roleBindingResource } from "#api/kinds/rbac/role-binding.ts";
+import { mayHaveLimitedUsers } from "#api/rules/pod-security/namespace-policies.ts";
+import type { AdmissionContext, Submitted, ValidatingStep } from "#apiserver/admission/admission.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
 import { isHostOfBoard } from "../contract/board-hosts.ts";
 import { ingressHosts } from "../contract/host-owners.ts";
 import { findIngressClass, isOwnClass } from "../contract/ingress-class.ts";

@@ -1,11 +1,11 @@
 /** Admission steps that keep users' Ingresses from the boards' names, and limit the names that a namespace announces. */
-import { ApiError } from "../../../api/api-error.ts";
-import { isIngress, isNode } from "../../../api/kinds/kind-guards.ts";
-import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import type { AdmissionContext, AdmissionRequest, MutatingStep } from "../../../apiserver/admission/admission.ts";
-import { hasRight } from "../../../apiserver/admission/has-right.ts";
-import { readCollection } from "../../../apiserver/storage/object-store.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isIngress, isNode } from "#api/kinds/kind-guards.ts";
+import { type Ingress, ingressResource } from "#api/kinds/networking/ingress.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import type { AdmissionContext, AdmissionRequest, MutatingStep } from "#apiserver/admission/admission.ts";
+import { hasRight } from "#apiserver/admission/has-right.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
 import { isHostOfBoard, machineOfHost, readYieldingHosts, yieldsAnnotation } from "../contract/board-hosts.ts";
 import { ingressHosts } from "../contract/host-owners.ts";
 import { listLocalNames, localNamesMax } from "../contract/local-names.ts";

@@ -1,5 +1,5 @@
-import type { Secret } from "../../../api/kinds/secret.ts";
-import type { ControllerExtension, LeaderContext } from "../../../controllers/controller-extension.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import type { ControllerExtension, LeaderContext } from "#controllers/controller-extension.ts";
 import { isIngressService } from "./address/plan.ts";
 import { ingressAddressController } from "./address/reconcile.ts";
 import type { CertificateAuthority } from "./certificates/certificate-authority.ts";

@@ -1,16 +1,16 @@
 /** Gives all boards the Ingresses and their classes, and each board the Secrets of those that it serves. */
-import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
-import { type IngressClass, ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
-import { ingressPortsAnnotation } from "../../../api/services/ingress-ports.ts";
-import { annotationsOf, buildReducedObject, type IsKept } from "../../../boards/fleet-part/reductions.ts";
-import { fullObjectForBoard } from "../../../boards/slice/reductions.ts";
-import type { SliceContext } from "../../../boards/slice-extension.ts";
-import type { SliceHooks } from "../../../boards/slice-hooks.ts";
-import { oldAndNewObjects } from "../../../client/define-controller.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import { type Ingress, ingressResource } from "#api/kinds/networking/ingress.ts";
+import { type IngressClass, ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { ingressPortsAnnotation } from "#api/services/ingress-ports.ts";
+import { annotationsOf, buildReducedObject, type IsKept } from "#boards/fleet-part/reductions.ts";
+import { fullObjectForBoard } from "#boards/slice/reductions.ts";
+import type { SliceContext } from "#boards/slice-extension.ts";
+import type { SliceHooks } from "#boards/slice-hooks.ts";
+import { oldAndNewObjects } from "#client/define-controller.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { yieldsAnnotation } from "../contract/board-hosts.ts";
 import { serviceRestrictionKeys } from "../contract/foreign-guards.ts";
 import { olderClassAnnotation, servedIngresses } from "../contract/ingress-class.ts";

@@ -2,18 +2,18 @@
  * Admission steps that stop an Ingress from starting to use a host or Service that another namespace has not shared.
  * Existing uses are allowed, so that an upgrade closes no site; `status/plan.ts` reports them.
  */
-import { ApiError } from "../../../api/api-error.ts";
-import { isIngress, isIngressClass, isService } from "../../../api/kinds/kind-guards.ts";
-import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
-import { ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { serviceResource } from "../../../api/kinds/service.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../../api/resource.ts";
-import { type AdmissionContext, forKind, type Submitted } from "../../../apiserver/admission/admission.ts";
-import { hasRight } from "../../../apiserver/admission/has-right.ts";
-import { readCollection } from "../../../apiserver/storage/object-store.ts";
-import { objectKey } from "../../../client/object-cache.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isIngress, isIngressClass, isService } from "#api/kinds/kind-guards.ts";
+import { type Ingress, ingressResource } from "#api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { type AdmissionContext, forKind, type Submitted } from "#apiserver/admission/admission.ts";
+import { hasRight } from "#apiserver/admission/has-right.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
+import { objectKey } from "#client/object-cache.ts";
 import { withoutYieldedHosts } from "../contract/board-hosts.ts";
 import {
   externalNameOf,

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from "vitest";
-import { TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { aClass, anIngress, aRule } from "../../../../test/support/capabilities/ingress/contract/ingresses.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
+import { aClass, anIngress, aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
 
 const networking = "/apis/networking.k8s.io/v1";
 const ingresses = `${networking}/namespaces/default/ingresses`;

@@ -1,15 +1,15 @@
 /** Warns about settings that the boards ignore in their Ingresses, and in the Services behind them. */
 
-import { configMapResource } from "../../../api/kinds/config-map.ts";
-import { isIngress, isIngressClass, isService } from "../../../api/kinds/kind-guards.ts";
-import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
-import { ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
-import { serviceResource } from "../../../api/kinds/service.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../../api/resource.ts";
-import type { MutatingStep } from "../../../apiserver/admission/admission.ts";
-import { objectKey } from "../../../apiserver/storage/object-key.ts";
-import { type ObjectStore, readCollection } from "../../../apiserver/storage/object-store.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { isIngress, isIngressClass, isService } from "#api/kinds/kind-guards.ts";
+import { type Ingress, ingressResource } from "#api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { MutatingStep } from "#apiserver/admission/admission.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import { type ObjectStore, readCollection } from "#apiserver/storage/object-store.ts";
 import { serviceRestrictionKeys } from "../contract/foreign-guards.ts";
 import { explainMissingClass, findIngressClass, isOwnClass } from "../contract/ingress-class.ts";
 import { ingressKey } from "../contract/ingress-routes.ts";

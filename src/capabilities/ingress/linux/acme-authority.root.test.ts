@@ -6,18 +6,14 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { aClass } from "../../../../test/support/capabilities/ingress/contract/ingresses.ts";
-import {
-  anIngress,
-  ProxyUnderTest,
-  toService,
-} from "../../../../test/support/capabilities/ingress/linux/proxy-under-test.ts";
-import { TestAuthority } from "../../../../test/support/capabilities/ingress/linux/test-authority.ts";
-import { loopbackNetwork } from "../../../../test/support/loopback-network.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { aClass } from "#test/support/capabilities/ingress/contract/ingresses.ts";
+import { anIngress, ProxyUnderTest, toService } from "#test/support/capabilities/ingress/linux/proxy-under-test.ts";
+import { TestAuthority } from "#test/support/capabilities/ingress/linux/test-authority.ts";
+import { loopbackNetwork } from "#test/support/loopback-network.ts";
 import { OrderError } from "../leader/certificates/certificate-authority.ts";
 import { acmeAuthority } from "./acme-authority.ts";
 

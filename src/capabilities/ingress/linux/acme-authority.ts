@@ -3,12 +3,12 @@
  * account's thumbprint.
  */
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate } from "node:crypto";
-import { type Clock, delay } from "../../../lib/clock.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import { installProgram } from "../../../platform/host/install-program.ts";
-import { isInstalled } from "../../../platform/host/run-command.ts";
-import { fetchShortBody } from "../../../platform/http/http-exchange.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { installProgram } from "#platform/host/install-program.ts";
+import { isInstalled } from "#platform/host/run-command.ts";
+import { fetchShortBody } from "#platform/http/http-exchange.ts";
 import {
   type CertificateAuthority,
   type CertificateFacts,

@@ -1,7 +1,7 @@
 /** The controllers of Ingresses, with a real certificate authority. */
 
-import type { ControllerExtension, LeaderContext } from "../../../controllers/controller-extension.ts";
-import { epochMs } from "../../../lib/dates.ts";
+import type { ControllerExtension, LeaderContext } from "#controllers/controller-extension.ts";
+import { epochMs } from "#lib/dates.ts";
 import type { CertificateAuthority } from "../leader/certificates/certificate-authority.ts";
 import { ingressLeader } from "../leader/ingress-leader.ts";
 import { acmeAuthority } from "./acme-authority.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { aCertificate } from "../../../../test/support/capabilities/ingress/linux/a-certificate.ts";
+import { aCertificate } from "#test/support/capabilities/ingress/linux/a-certificate.ts";
 import { findCertificateFault } from "./certificates.ts";
 
 const dayMs = 24 * 60 * 60_000;

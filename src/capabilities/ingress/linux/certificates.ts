@@ -1,8 +1,8 @@
 /** Reads the certificates of Ingresses. */
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { formatTime } from "../../../api/meta/time.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { SecretData } from "../board/proxy-plan.ts";
 
 export type ReadCertificate =

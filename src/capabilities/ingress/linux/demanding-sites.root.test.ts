@@ -1,13 +1,13 @@
 /** Requests and paths that pass through ingress-nginx or Traefik, through a real proxy. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { aRule } from "../../../../test/support/capabilities/ingress/contract/ingresses.ts";
+import { aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
 import {
   anIngress,
   nginx,
   ProxyUnderTest,
   seenByPod,
-} from "../../../../test/support/capabilities/ingress/linux/proxy-under-test.ts";
-import { loopbackNetwork } from "../../../../test/support/loopback-network.ts";
+} from "#test/support/capabilities/ingress/linux/proxy-under-test.ts";
+import { loopbackNetwork } from "#test/support/loopback-network.ts";
 
 const host = "a.example.org";
 const pods = { web: ["10.42.1.2"], api: ["10.42.1.3"] };

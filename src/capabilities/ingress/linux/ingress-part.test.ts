@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { anIngress, aRule } from "../../../../test/support/capabilities/ingress/contract/ingresses.ts";
+import { anIngress, aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
 import { proxyProblemsForIngress } from "./ingress-part.ts";
 
 it("what the proxy refuses is reported on the Ingress at fault alone", () => {

@@ -1,17 +1,12 @@
 /** Serves Ingresses on a board: passes the board's Ingresses to its proxy, and reports the proxy's state. */
 import { hostname } from "node:os";
-import { podsService } from "../../../agent/agent-services.ts";
-import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
-import { ingressPortsAnnotation } from "../../../api/services/ingress-ports.ts";
-import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { PartLoop } from "../../../lib/parts/part-loop.ts";
-import {
-  type BoardPartContext,
-  combineParts,
-  definePart,
-  type RunningPart,
-} from "../../../platform/board/board-part.ts";
+import { podsService } from "#agent/agent-services.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import { ingressPortsAnnotation } from "#api/services/ingress-ports.ts";
+import { serviceRangeOf } from "#api/services/service-range.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { PartLoop } from "#lib/parts/part-loop.ts";
+import { type BoardPartContext, combineParts, definePart, type RunningPart } from "#platform/board/board-part.ts";
 import { IngressView } from "../board/ingress-view.ts";
 import { certificateSecrets, ingressKey } from "../contract/ingress-routes.ts";
 import { readTakenNames } from "../contract/local-names.ts";

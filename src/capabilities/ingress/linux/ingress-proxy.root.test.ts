@@ -6,18 +6,18 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { aCertificate } from "../../../../test/support/capabilities/ingress/linux/a-certificate.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { aCertificate } from "#test/support/capabilities/ingress/linux/a-certificate.ts";
 import {
   anIngress,
   nginx,
   ProxyUnderTest,
   seenByPod,
   toService,
-} from "../../../../test/support/capabilities/ingress/linux/proxy-under-test.ts";
-import { fleetAddress } from "../../../../test/support/capabilities/ingress/linux/test-names.ts";
-import { anEndpoint, aService } from "../../../../test/support/capabilities/names/board/services.ts";
-import { loopbackNetwork } from "../../../../test/support/loopback-network.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
+} from "#test/support/capabilities/ingress/linux/proxy-under-test.ts";
+import { fleetAddress } from "#test/support/capabilities/ingress/linux/test-names.ts";
+import { anEndpoint, aService } from "#test/support/capabilities/names/board/services.ts";
+import { loopbackNetwork } from "#test/support/loopback-network.ts";
 import type { ProxyPlan } from "../board/proxy-plan.ts";
 import { isPortFree } from "./free-ports.ts";
 import { removeIngressProxy } from "./ingress-proxy.ts";

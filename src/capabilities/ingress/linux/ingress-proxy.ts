@@ -5,16 +5,16 @@
 
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { doublingMs } from "../../../lib/backoff.ts";
-import { pulseMs } from "../../../lib/clock.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { lacksAes } from "../../../platform/host/cipher-order.ts";
-import { childrenOf, FreezeDetector } from "../../../platform/host/frozen-process.ts";
-import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
-import { isInstalled } from "../../../platform/host/run-command.ts";
-import { ServerRenewal } from "../../../platform/host/server-renewal.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import { pulseMs } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
+import { lacksAes } from "#platform/host/cipher-order.ts";
+import { childrenOf, FreezeDetector } from "#platform/host/frozen-process.ts";
+import { endProcess, isRunning } from "#platform/host/lasting-process.ts";
+import { isInstalled } from "#platform/host/run-command.ts";
+import { ServerRenewal } from "#platform/host/server-renewal.ts";
 import type { WantedProxy } from "../board/ingress-view.ts";
 import { type SecretData, servesIpv6 } from "../board/proxy-plan.ts";
 import { assignSlots, type ServerSlots, slotCommands } from "../board/server-slots.ts";

@@ -3,8 +3,8 @@
 import { existsSync } from "node:fs";
 import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { installProgram } from "../../../platform/host/install-program.ts";
-import { isInstalled } from "../../../platform/host/run-command.ts";
+import { installProgram } from "#platform/host/install-program.ts";
+import { isInstalled } from "#platform/host/run-command.ts";
 
 const unitDirectory = "/etc/systemd/system";
 

@@ -1,14 +1,14 @@
 /** Announces the `.local` hosts of a board's Ingresses on each of its LANs. Loaded with the first such host. */
 import { hostname, networkInterfaces } from "node:os";
-import { lacksNetwork } from "../../../api/rules/scheduling/board-taints.ts";
-import { hashName } from "../../../lib/hash-name.ts";
-import type { BoardPartContext } from "../../../platform/board/board-part.ts";
-import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
-import { lanLinks } from "../../../platform/host/network/own-address.ts";
-import { ClaimPace } from "../../../platform/lan/claim-pace.ts";
-import { HostResponder } from "../../../platform/lan/host-responder.ts";
-import { createLanOpener } from "../../../platform/lan/lan-socket.ts";
-import { mdnsServiceName } from "../../../platform/lan/voter-records.ts";
+import { lacksNetwork } from "#api/rules/scheduling/board-taints.ts";
+import { hashName } from "#lib/hash-name.ts";
+import type { BoardPartContext } from "#platform/board/board-part.ts";
+import { boardsOfSlice } from "#platform/board/read-slice.ts";
+import { lanLinks } from "#platform/host/network/own-address.ts";
+import { ClaimPace } from "#platform/lan/claim-pace.ts";
+import { HostResponder } from "#platform/lan/host-responder.ts";
+import { createLanOpener } from "#platform/lan/lan-socket.ts";
+import { mdnsServiceName } from "#platform/lan/voter-records.ts";
 import { type BoardOnLan, listBoardNames, planHosts, planTurnMs } from "../board/announced-hosts.ts";
 import type { IngressView } from "../board/ingress-view.ts";
 import { readTakenNames, takenNamesAnnotation } from "../contract/local-names.ts";

@@ -1,9 +1,9 @@
 /** Runs `lego` for one order, with the fleet's account key. Its releases 4 and 5 differ in their options and files. */
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { finishProcess, startProcess } from "../../../platform/host/child-process.ts";
-import { proxyEnvironment } from "../../../platform/host/proxy-environment.ts";
-import { searchPath } from "../../../platform/host/run-command.ts";
+import { finishProcess, startProcess } from "#platform/host/child-process.ts";
+import { proxyEnvironment } from "#platform/host/proxy-environment.ts";
+import { searchPath } from "#platform/host/run-command.ts";
 import type { CertificateOrder, IssuedCertificate } from "../leader/certificates/certificate-authority.ts";
 import { toOrderError } from "./order-failure.ts";
 

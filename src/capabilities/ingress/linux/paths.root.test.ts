@@ -1,11 +1,7 @@
 /** The examples of Kubernetes' documentation of Ingresses, asked of the real proxy. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import {
-  anIngress,
-  ProxyUnderTest,
-  toService,
-} from "../../../../test/support/capabilities/ingress/linux/proxy-under-test.ts";
-import { loopbackNetwork } from "../../../../test/support/loopback-network.ts";
+import { anIngress, ProxyUnderTest, toService } from "#test/support/capabilities/ingress/linux/proxy-under-test.ts";
+import { loopbackNetwork } from "#test/support/loopback-network.ts";
 
 /** Kind, paths, request, and the path that gets it; `-` for none. One host each. */
 const table = `

@@ -1,15 +1,15 @@
 /** Passwords, sign-in services and lists of addresses, through a real proxy. */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { aClass, aRule } from "../../../../test/support/capabilities/ingress/contract/ingresses.ts";
+import { aClass, aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
 import {
   type AskOptions,
   anIngress,
   nginx,
   ProxyUnderTest,
   seenByPod,
-} from "../../../../test/support/capabilities/ingress/linux/proxy-under-test.ts";
-import { loopbackNetwork } from "../../../../test/support/loopback-network.ts";
+} from "#test/support/capabilities/ingress/linux/proxy-under-test.ts";
+import { loopbackNetwork } from "#test/support/loopback-network.ts";
 import { isPortFree } from "./free-ports.ts";
 
 const host = "a.example.org";

@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { mkdir, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import { certificateFile, type ProxySettings, renderProxy } from "../board/proxy-config.ts";
 import type { ProxyPlan } from "../board/proxy-plan.ts";
 import type { ServerSlots } from "../board/server-slots.ts";

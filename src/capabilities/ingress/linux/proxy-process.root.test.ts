@@ -2,9 +2,9 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { loopbackNetwork } from "../../../../test/support/loopback-network.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { loopbackNetwork } from "#test/support/loopback-network.ts";
 import { proxyPaths, startProxy } from "./proxy-process.ts";
 
 it("a proxy that does not answer in time is ended with its worker", async () => {

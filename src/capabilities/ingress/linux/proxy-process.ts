@@ -1,18 +1,18 @@
 /** Starts and reloads HAProxy, which may outlive this process. */
 import { open, readFile, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
-import { type Clock, delay } from "../../../lib/clock.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { childrenOf, readProcessActivity } from "../../../platform/host/frozen-process.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { UsageError } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { childrenOf, readProcessActivity } from "#platform/host/frozen-process.ts";
 import {
   identifyProcess,
   isRunning,
   type LastingProcess,
   spawnDetachedServer,
-} from "../../../platform/host/lasting-process.ts";
-import { programVersion } from "../../../platform/host/program-version.ts";
-import { CommandError, runCommand } from "../../../platform/host/run-command.ts";
+} from "#platform/host/lasting-process.ts";
+import { programVersion } from "#platform/host/program-version.ts";
+import { CommandError, runCommand } from "#platform/host/run-command.ts";
 import { queryWorkerPid } from "./proxy-socket.ts";
 
 const program = "haproxy";

@@ -1,7 +1,7 @@
 /** A record of the running proxy for the next process of bramble. */
 import { join } from "node:path";
 import { z } from "zod";
-import { readRunRecord, writeRunRecord } from "../../../platform/host/run-record.ts";
+import { readRunRecord, writeRunRecord } from "#platform/host/run-record.ts";
 
 const serverSchema = z.object({ address: z.string(), port: z.int() });
 

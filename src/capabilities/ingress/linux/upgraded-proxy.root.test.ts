@@ -1,11 +1,7 @@
 import { expect, it } from "vitest";
-import {
-  anIngress,
-  ProxyUnderTest,
-  toService,
-} from "../../../../test/support/capabilities/ingress/linux/proxy-under-test.ts";
-import { loopbackNetwork } from "../../../../test/support/loopback-network.ts";
-import { copyProgram } from "../../../../test/support/platform/host/upgradable-program.ts";
+import { anIngress, ProxyUnderTest, toService } from "#test/support/capabilities/ingress/linux/proxy-under-test.ts";
+import { loopbackNetwork } from "#test/support/loopback-network.ts";
+import { copyProgram } from "#test/support/platform/host/upgradable-program.ts";
 
 const limit = { timeout: 40_000 };
 

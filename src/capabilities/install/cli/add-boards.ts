@@ -1,10 +1,10 @@
 /** `boards add`: checks and installs boards, and founds or joins a fleet. If one board fails, the others continue. */
 
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import type { EngineName } from "../../../lib/engines.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { inParallel } from "../../../lib/in-parallel.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { byteText } from "#lib/byte-text.ts";
+import type { EngineName } from "#lib/engines.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import { BoardLines } from "./board-lines.ts";
 import { BoardLink, type LinkContext } from "./board-link.ts";
 import { readTrustedKeys, readVoters, withToken } from "./fleet-control.ts";

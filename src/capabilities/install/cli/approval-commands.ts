@@ -1,10 +1,10 @@
 /** Registers `bramble boards waiting`, `approve` and `deny`. */
 import type { Command } from "commander";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { nameParser } from "../../../cli/option-values.ts";
-import { formatOption, type OutputFormat } from "../../../cli/output.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { nameParser } from "#cli/option-values.ts";
+import { formatOption, type OutputFormat } from "#cli/output.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { ApproveFlags } from "./waiting-boards.ts";
 
 const load = () => import("./waiting-boards.ts");

@@ -1,9 +1,9 @@
 /** Collects facts about a board, using only standard Linux programs. It changes nothing on the board. */
 import { z } from "zod";
-import { defaultDataDir } from "../../../cli/shared-options.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { nodeNamePattern } from "../../../protocol/join-exchange.ts";
+import { defaultDataDir } from "#cli/shared-options.ts";
+import { UsageError } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { nodeNamePattern } from "#protocol/join-exchange.ts";
 import type { BoardFacts } from "./plan.ts";
 
 /** A shell script that prints the board's facts, one `key=value` per line. */

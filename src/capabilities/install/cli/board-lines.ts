@@ -1,7 +1,7 @@
 /** Shows the progress of several boards on standard error: a redrawn line for each on a terminal, or each step in a file. */
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { Semaphore } from "../../../lib/semaphore.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 
 const redrawMs = 100;
 /** The maximum number of progress lines. Lines that scroll out of the terminal could not be redrawn. */

@@ -1,8 +1,8 @@
 /** The connection to one board. It asks the user for what the login needs, and connects again after a lost link. */
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { retry } from "../../../lib/poll.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { retry } from "#lib/poll.ts";
 import { factsScript, parseBoardFacts } from "./board-facts.ts";
 import type { BoardLines } from "./board-lines.ts";
 import { type BoardShell, LinkError, LoginPromptError, type ScriptResult } from "./board-shell.ts";

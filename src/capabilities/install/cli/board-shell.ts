@@ -1,5 +1,5 @@
 /** A root shell on a board, as `boards add` needs it. `linux/ssh-shell.ts` implements it with the user's ssh. */
-import { UsageError } from "../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { CheckedFile } from "./install-release.ts";
 
 export interface ShellRequest {

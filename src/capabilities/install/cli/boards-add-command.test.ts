@@ -1,11 +1,11 @@
 /** What `boards add` does about boards that fail. test/install/boards-add.install.test.ts runs it on real systems. */
 
 import { expect, it, vi } from "vitest";
-import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import type { ApiTransport } from "../../../api/exchange.ts";
-import { demoApiPlugin } from "../../demo/leader/api-plugin.ts";
-import { withKeyChange } from "../../upgrades/contract/release-trust.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { demoApiPlugin } from "#capabilities/demo/leader/api-plugin.ts";
+import { withKeyChange } from "#capabilities/upgrades/contract/release-trust.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { type BoardShell, LinkError, type ShellRequest } from "./board-shell.ts";
 import type { KnownFleet } from "./plan.ts";
 

@@ -1,11 +1,11 @@
 /** Registers `bramble boards add`. */
 import { type Command, Option } from "commander";
-import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { nameParser } from "../../../cli/option-values.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { engineNames } from "../../../lib/engines.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import type { CliActions, CliContext } from "#cli/cli-actions.ts";
+import { nameParser } from "#cli/option-values.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { engineNames } from "#lib/engines.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { AddFlags, BoardArgument } from "./add-boards.ts";
 import { addReleaseOptions } from "./install-release.ts";
 import type { LaptopActions } from "./laptop-actions.ts";

@@ -1,6 +1,7 @@
 /** The actions behind `bramble card`, which work on every laptop and without root. */
-import type { LaptopRequest } from "../../../protocol/first-sign-in.ts";
-import type { OwnerKey } from "../../upgrades/contract/owner-key.ts";
+
+import type { OwnerKey } from "#capabilities/upgrades/contract/owner-key.ts";
+import type { LaptopRequest } from "#protocol/first-sign-in.ts";
 import type { CheckedFile } from "./install-release.ts";
 import type { LaptopActions } from "./laptop-actions.ts";
 import type { Card, CardFile } from "./plan-card.ts";

@@ -1,15 +1,15 @@
 /** Registers `bramble card`: boards that set themselves up at their first start. */
 import { type Command, Option } from "commander";
-import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { approvalOption, chooseTokenLife, ttlOption } from "../../../cli/fleet-commands.ts";
-import { kubeconfigLine } from "../../../cli/kubeconfig-line.ts";
-import { durationParser, nameParser, parseLabelOption, parseServer } from "../../../cli/option-values.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { engineNames } from "../../../lib/engines.ts";
-import { FleetUnreachableError } from "../../../lib/errors.ts";
-import { parseJoinToken } from "../../../lib/join-token.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { retry } from "../../../lib/poll.ts";
+import type { CliActions, CliContext } from "#cli/cli-actions.ts";
+import { approvalOption, chooseTokenLife, ttlOption } from "#cli/fleet-commands.ts";
+import { kubeconfigLine } from "#cli/kubeconfig-line.ts";
+import { durationParser, nameParser, parseLabelOption, parseServer } from "#cli/option-values.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { engineNames } from "#lib/engines.ts";
+import { FleetUnreachableError } from "#lib/errors.ts";
+import { parseJoinToken } from "#lib/join-token.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { retry } from "#lib/poll.ts";
 import type { CardActions } from "./card-actions.ts";
 import { addReleaseOptions } from "./install-release.ts";
 import type { PrepareFlags } from "./prepare-card.ts";

@@ -1,5 +1,5 @@
 /** The shell scripts with which a stock system, such as Raspberry Pi OS, installs Bramble from its boot partition. */
-import { errorFileName, logFileName, saveLogScript, secretsFilter } from "../../../cli/boot-file.ts";
+import { errorFileName, logFileName, saveLogScript, secretsFilter } from "#cli/boot-file.ts";
 import { formatInstallerArguments, type InstallerSettings } from "./install-release.ts";
 import { podmanBelowBytes } from "./plan.ts";
 

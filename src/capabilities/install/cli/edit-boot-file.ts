@@ -1,10 +1,10 @@
 /** Writes the fleet into a card's `bramble.yaml`, and keeps the user's other settings and comments. */
 import { isMap, isScalar, parseDocument } from "yaml";
-import { findUnquotedValues } from "../../../api-machinery/yaml/unquoted-values.ts";
-import { parseYaml } from "../../../api-machinery/yaml/yaml-document.ts";
-import { bootFileName, isRefusedOnCard, readBootFile } from "../../../cli/boot-file.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import type { LaptopRequest } from "../../../protocol/first-sign-in.ts";
+import { findUnquotedValues } from "#api-machinery/yaml/unquoted-values.ts";
+import { parseYaml } from "#api-machinery/yaml/yaml-document.ts";
+import { bootFileName, isRefusedOnCard, readBootFile } from "#cli/boot-file.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { LaptopRequest } from "#protocol/first-sign-in.ts";
 import { type Card, hasOwnImage, readCardText } from "./plan-card.ts";
 
 export type Membership =

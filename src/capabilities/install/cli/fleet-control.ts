@@ -1,21 +1,21 @@
 /** The requests of `boards add` to the fleet: through a voter's shell, or through the API if no voter was named. */
 
 import { z } from "zod";
-import { tokenNamespace, tokenSecret } from "../../../api/board-token.ts";
-import { isNodeReady, nodeSchema } from "../../../api/kinds/node.ts";
-import { quantityValue } from "../../../api/meta/quantity.ts";
-import type { CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import { createToken, deleteToken } from "../../../cli/token-commands.ts";
-import { addVoter, showVoters } from "../../../cli/voter-commands.ts";
-import { successBody } from "../../../client/reply.ts";
-import { hostOf } from "../../../lib/endpoint.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { newTokenCredential, parseJoinToken } from "../../../lib/join-token.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { quoteForShell } from "../../../lib/quote-for-shell.ts";
-import { fleetVotersSchema } from "../../../protocol/operations-exchange.ts";
-import { upgradeName } from "../../upgrades/contract/orders.ts";
-import { releaseTrustResource, trustedKeysOf } from "../../upgrades/contract/release-trust.ts";
+import { tokenNamespace, tokenSecret } from "#api/board-token.ts";
+import { isNodeReady, nodeSchema } from "#api/kinds/node.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import { upgradeName } from "#capabilities/upgrades/contract/orders.ts";
+import { releaseTrustResource, trustedKeysOf } from "#capabilities/upgrades/contract/release-trust.ts";
+import type { CliContext, FleetConnection } from "#cli/cli-actions.ts";
+import { createToken, deleteToken } from "#cli/token-commands.ts";
+import { addVoter, showVoters } from "#cli/voter-commands.ts";
+import { successBody } from "#client/reply.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { UsageError } from "#lib/errors.ts";
+import { newTokenCredential, parseJoinToken } from "#lib/join-token.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
+import { fleetVotersSchema } from "#protocol/operations-exchange.ts";
 import type { BoardLink } from "./board-link.ts";
 import type { FleetMembers } from "./plan.ts";
 import { approveBoard } from "./waiting-boards.ts";

@@ -1,8 +1,8 @@
 /** The release that a laptop installs on boards, and the options that name it. */
 import { type Command, Option } from "commander";
-import type { EngineName } from "../../../lib/engines.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { quoteForShell } from "../../../lib/quote-for-shell.ts";
+import type { EngineName } from "#lib/engines.ts";
+import { UsageError } from "#lib/errors.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
 
 /** A board's processor architecture, by its name in Debian and Kubernetes. */
 export type BoardArchitecture = "amd64" | "arm64";

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { defaultDataDir } from "../../../cli/shared-options.ts";
+import { defaultDataDir } from "#cli/shared-options.ts";
 import { outputOrThrow } from "./board-link.ts";
 import { enterFleet, finishInstallation } from "./install-steps.ts";
 

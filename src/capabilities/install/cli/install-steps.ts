@@ -1,11 +1,11 @@
 /** The steps that install a release on one board. Each is safe to repeat. */
 import { z } from "zod";
-import { defaultDataDir } from "../../../cli/shared-options.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { parseAddress } from "../../../lib/ipv4.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { quoteForShell } from "../../../lib/quote-for-shell.ts";
+import { defaultDataDir } from "#cli/shared-options.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { UsageError } from "#lib/errors.ts";
+import { parseAddress } from "#lib/ipv4.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
 import type { BoardLines } from "./board-lines.ts";
 import { type BoardLink, outputOrThrow } from "./board-link.ts";
 import { type CheckedFile, formatInstallerArguments, type InstallerSettings } from "./install-release.ts";

@@ -1,6 +1,7 @@
 /** The actions of `boards add` on the machine that runs it. Each throws `UsageError`. */
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import type { EnsureOwnerKey, FindOwnerKey } from "../../upgrades/contract/owner-key.ts";
+
+import type { EnsureOwnerKey, FindOwnerKey } from "#capabilities/upgrades/contract/owner-key.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
 import type { BoardShell, ShellRequest } from "./board-shell.ts";
 import type { InstallRelease, ReleaseFlags } from "./install-release.ts";
 import type { KnownFleet } from "./plan.ts";

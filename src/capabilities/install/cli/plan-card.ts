@@ -1,11 +1,11 @@
 /** Decides which files of a boot partition must change so that its system installs Bramble. Does no I/O. */
 import { parseDocument } from "yaml";
-import { findUnquotedValues } from "../../../api-machinery/yaml/unquoted-values.ts";
-import { parseYaml } from "../../../api-machinery/yaml/yaml-document.ts";
-import { bootFileName } from "../../../cli/boot-file.ts";
-import { withMemoryCgroup } from "../../../doctor/kernel-command-line.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { textOfBytes, UnreadableTextError } from "../../../lib/text-of-bytes.ts";
+import { findUnquotedValues } from "#api-machinery/yaml/unquoted-values.ts";
+import { parseYaml } from "#api-machinery/yaml/yaml-document.ts";
+import { bootFileName } from "#cli/boot-file.ts";
+import { withMemoryCgroup } from "#doctor/kernel-command-line.ts";
+import { UsageError } from "#lib/errors.ts";
+import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import { firstRunLine, hookName, installFolder, ownMark, vendorData } from "./card-scripts.ts";
 
 export interface Card {

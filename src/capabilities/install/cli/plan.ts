@@ -1,7 +1,7 @@
 /** The decisions of `boards add`: which fleet, what happens to each board, and which boards become voters. */
-import type { EngineName } from "../../../lib/engines.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { nodeNamePattern } from "../../../protocol/join-exchange.ts";
+import type { EngineName } from "#lib/engines.ts";
+import { UsageError } from "#lib/errors.ts";
+import { nodeNamePattern } from "#protocol/join-exchange.ts";
 
 /** A fleet's name and the hash of its CA certificate. Only the hash is unique. */
 export interface FleetIdentity {

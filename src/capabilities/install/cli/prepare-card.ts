@@ -1,12 +1,12 @@
 /** `bramble card prepare`: checks the card and the release, gets the board's admission to a fleet, and writes the card. */
-import { ApiError } from "../../../api/api-error.ts";
-import { bootFileName, errorFileName, removalNote } from "../../../cli/boot-file.ts";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { ProgressBar } from "../../../cli/progress-bar.ts";
-import { formatUtcTime, issueToken } from "../../../cli/token-commands.ts";
-import type { EngineName } from "../../../lib/engines.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { formatJoinToken, type JoinToken } from "../../../lib/join-token.ts";
+import { ApiError } from "#api/api-error.ts";
+import { bootFileName, errorFileName, removalNote } from "#cli/boot-file.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { ProgressBar } from "#cli/progress-bar.ts";
+import { formatUtcTime, issueToken } from "#cli/token-commands.ts";
+import type { EngineName } from "#lib/engines.ts";
+import { UsageError } from "#lib/errors.ts";
+import { formatJoinToken, type JoinToken } from "#lib/join-token.ts";
 import type { CardActions, SignInRequest } from "./card-actions.ts";
 import { firstBootScript } from "./card-scripts.ts";
 import { type BoardSettings, editBootFile, type Membership } from "./edit-boot-file.ts";

@@ -1,8 +1,8 @@
 /** The report at the end of `boards add`. */
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import { kubeconfigLine } from "../../../cli/kubeconfig-line.ts";
-import { ExitCode } from "../../../cli/objects/exit-code.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import { kubeconfigLine } from "#cli/kubeconfig-line.ts";
+import { ExitCode } from "#cli/objects/exit-code.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { DoctorFinding } from "./install-steps.ts";
 
 /** The results of `boards add`. The maps are keyed by each board's SSH address. */

@@ -1,6 +1,6 @@
 /** Gives the fleet three voters once it has three boards, if the user agrees. */
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type FleetControl, readMembers } from "./fleet-control.ts";
 import { planVoters } from "./plan.ts";
 

@@ -1,7 +1,7 @@
 /** Connects `boards add` to the boards' fleet, and makes sure that this machine has a kubeconfig for it. */
-import { ApiError } from "../../../api/api-error.ts";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import type { BoardLink } from "./board-link.ts";
 import {
   controlByApi,

@@ -1,8 +1,8 @@
 /** `boards add --replaces`: the new board asks with a token for approval, and the command approves exactly its key. */
-import { defaultDataDir } from "../../../cli/shared-options.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { waitingRecordFile, waitingRecordSchema } from "../../../protocol/join-exchange.ts";
+import { defaultDataDir } from "#cli/shared-options.ts";
+import { UsageError } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { waitingRecordFile, waitingRecordSchema } from "#protocol/join-exchange.ts";
 import type { BoardLink } from "./board-link.ts";
 import { type FleetControl, readMembers, withToken } from "./fleet-control.ts";
 import { enterFleet } from "./install-steps.ts";

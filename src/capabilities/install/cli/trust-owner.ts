@@ -1,11 +1,12 @@
 /** Gives a fleet that was founded from a card its first signing key. */
-import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { defaultDataDir } from "../../../cli/shared-options.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { isAlreadyExists } from "../../../client/refusal.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import type { OwnerKey } from "../../upgrades/contract/owner-key.ts";
-import { nextKeyList, releaseTrustResource, withKeyChange } from "../../upgrades/contract/release-trust.ts";
+
+import type { OwnerKey } from "#capabilities/upgrades/contract/owner-key.ts";
+import { nextKeyList, releaseTrustResource, withKeyChange } from "#capabilities/upgrades/contract/release-trust.ts";
+import type { CliActions, CliContext } from "#cli/cli-actions.ts";
+import { defaultDataDir } from "#cli/shared-options.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { isAlreadyExists } from "#client/refusal.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { ownerKeyAdvice } from "./print-results.ts";
 
 /** Leaves a fleet alone that has been given keys meanwhile. Throws `UsageError`. */

@@ -1,12 +1,12 @@
 /** `bramble boards waiting`, `approve` and `deny`: the boards that have asked with a token for approval. */
-import { ApiError } from "../../../api/api-error.ts";
-import { siteLabel } from "../../../api/board-labels.ts";
-import type { CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import { type OutputFormat, textTable } from "../../../cli/output.ts";
-import { formatUtcTime, postToWaitingList } from "../../../cli/token-commands.ts";
-import { FleetUnreachableError, UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { poll } from "../../../lib/poll.ts";
+import { ApiError } from "#api/api-error.ts";
+import { siteLabel } from "#api/board-labels.ts";
+import type { CliContext, FleetConnection } from "#cli/cli-actions.ts";
+import { type OutputFormat, textTable } from "#cli/output.ts";
+import { formatUtcTime, postToWaitingList } from "#cli/token-commands.ts";
+import { FleetUnreachableError, UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { poll } from "#lib/poll.ts";
 import {
   type ApproveAnswer,
   type ApproveRequest,
@@ -20,7 +20,7 @@ import {
   staysOnBrokerWarning,
   waitingListPath,
   waitingListSchema,
-} from "../../../protocol/waiting-boards.ts";
+} from "#protocol/waiting-boards.ts";
 
 export interface ApproveFlags {
   readonly name?: string;

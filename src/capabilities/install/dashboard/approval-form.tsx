@@ -1,16 +1,16 @@
 /** The form that approves a waiting board: as a new one, or in the place of one that is offline. */
 import { useSignal } from "@preact/signals";
-import { siteLabel } from "../../../api/board-labels.ts";
-import { errorMessage } from "../../../dashboard/parts/actions.tsx";
-import { ListField, SelectField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import { boardsByName, session } from "../../../dashboard/store.ts";
+import { siteLabel } from "#api/board-labels.ts";
+import { errorMessage } from "#dashboard/parts/actions.tsx";
+import { ListField, SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
+import { boardsByName, session } from "#dashboard/store.ts";
 import {
   type ApproveAnswer,
   type ApproveRequest,
   approveAnswerSchema,
   approvePath,
   type WaitingBoard,
-} from "../../../protocol/waiting-boards.ts";
+} from "#protocol/waiting-boards.ts";
 
 interface Choice {
   readonly name: string;

@@ -1,7 +1,7 @@
 /** Adds the waiting list, and Replace on the page of an offline board. The list's code is loaded when it is first shown. */
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { administerFleet } from "../../../dashboard/link/administer-fleet.ts";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { administerFleet } from "#dashboard/link/administer-fleet.ts";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
 
 const ReplaceLink = onDemand(() => import("./waiting-links.tsx").then((code) => code.ReplaceLink));
 

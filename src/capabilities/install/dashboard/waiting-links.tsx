@@ -1,8 +1,8 @@
 /** The ways from the pages of boards to the waiting list. */
-import { administerFleet } from "../../../dashboard/link/administer-fleet.ts";
-import { useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { attention } from "../../../dashboard/store.ts";
+import { administerFleet } from "#dashboard/link/administer-fleet.ts";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { attention } from "#dashboard/store.ts";
 
 export function ReplaceLink({ node }: { readonly node: string }) {
   if (useIsAllowed(administerFleet) !== true) return null;

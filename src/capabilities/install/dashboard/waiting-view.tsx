@@ -1,15 +1,15 @@
 /** The boards that wait for approval. With a board's name in the address, the page offers to replace that board. */
 import { useSignal } from "@preact/signals";
-import { administerFleet } from "../../../dashboard/link/administer-fleet.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { Command } from "../../../dashboard/parts/command.tsx";
-import { Ago } from "../../../dashboard/parts/figures.tsx";
-import { Facts, Nothing, Page } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { startSentence } from "../../../dashboard/state/format-values.ts";
-import { boards, session } from "../../../dashboard/store.ts";
+import { administerFleet } from "#dashboard/link/administer-fleet.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { Command } from "#dashboard/parts/command.tsx";
+import { Ago } from "#dashboard/parts/figures.tsx";
+import { Facts, Nothing, Page } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { startSentence } from "#dashboard/state/format-values.ts";
+import { boards, session } from "#dashboard/store.ts";
 import {
   type ApproveAnswer,
   denyPath,
@@ -20,7 +20,7 @@ import {
   type WaitingList,
   waitingListPath,
   waitingListSchema,
-} from "../../../protocol/waiting-boards.ts";
+} from "#protocol/waiting-boards.ts";
 import { ApprovalForm } from "./approval-form.tsx";
 
 const everyMs = 3_000;

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { tokenSecret } from "../../../api/board-token.ts";
-import { withRequests } from "../../../protocol/board-requests.ts";
-import type { BoardRequest } from "../../../protocol/waiting-boards.ts";
-import type { TroubleView } from "../../../telemetry/attention/plan.ts";
-import { Findings } from "../../../telemetry/attention/trouble.ts";
-import type { ExtensionContext } from "../../../telemetry/extension.ts";
+import { tokenSecret } from "#api/board-token.ts";
+import { withRequests } from "#protocol/board-requests.ts";
+import type { BoardRequest } from "#protocol/waiting-boards.ts";
+import type { TroubleView } from "#telemetry/attention/plan.ts";
+import { Findings } from "#telemetry/attention/trouble.ts";
+import type { ExtensionContext } from "#telemetry/extension.ts";
 import { waitingTelemetry } from "./waiting-telemetry.ts";
 
 const offlineSince = "2027-01-01T00:00:00Z";

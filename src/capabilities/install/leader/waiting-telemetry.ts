@@ -1,10 +1,10 @@
 /** Reports the boards that wait for approval, as one problem. It has none of their own words, which go into no alert. */
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { hasLapsed, isListFull, readApprovalToken } from "../../../protocol/board-requests.ts";
-import { type BoardRequest, describeFullList } from "../../../protocol/waiting-boards.ts";
-import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { epochMs } from "#lib/dates.ts";
+import { hasLapsed, isListFull, readApprovalToken } from "#protocol/board-requests.ts";
+import { type BoardRequest, describeFullList } from "#protocol/waiting-boards.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 
 const command = "bramble boards waiting";
 const common = { severity: "warning", kind: "WaitingBoard" } as const;

@@ -1,5 +1,5 @@
-import type { CommandSet } from "../../../cli/command-set.ts";
-import type { EnsureOwnerKey, FindOwnerKey } from "../../upgrades/contract/owner-key.ts";
+import type { EnsureOwnerKey, FindOwnerKey } from "#capabilities/upgrades/contract/owner-key.ts";
+import type { CommandSet } from "#cli/command-set.ts";
 import { addApprovalCommands } from "../cli/approval-commands.ts";
 import { addBoardsAddCommand } from "../cli/boards-add-command.ts";
 import type { LaptopActions } from "../cli/laptop-actions.ts";

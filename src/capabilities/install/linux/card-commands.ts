@@ -1,5 +1,5 @@
-import type { CommandSet } from "../../../cli/command-set.ts";
-import type { EnsureOwnerKey } from "../../upgrades/contract/owner-key.ts";
+import type { EnsureOwnerKey } from "#capabilities/upgrades/contract/owner-key.ts";
+import type { CommandSet } from "#cli/command-set.ts";
 import type { CardActions } from "../cli/card-actions.ts";
 import { addCardCommands } from "../cli/card-commands.ts";
 

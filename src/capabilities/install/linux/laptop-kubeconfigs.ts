@@ -2,21 +2,17 @@
 import { existsSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
-import { administratorKubeconfig, kubeconfigUser } from "../../../platform/host/clients/administrator.ts";
-import { writeKubeconfig } from "../../../platform/host/clients/kubeconfig.ts";
-import { fleetNameFromCa, readKubeconfig } from "../../../platform/host/clients/read-kubeconfig.ts";
-import {
-  kubeDirectory,
-  listSavedKubeconfigs,
-  savedKubeconfigPath,
-} from "../../../platform/host/clients/saved-kubeconfigs.ts";
-import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
-import { requireNewFile } from "../../../platform/host/new-file.ts";
-import { syncDirectory } from "../../../platform/host/write-durably.ts";
-import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
-import { nodeNamePattern } from "../../../protocol/join-exchange.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
+import { administratorKubeconfig, kubeconfigUser } from "#platform/host/clients/administrator.ts";
+import { writeKubeconfig } from "#platform/host/clients/kubeconfig.ts";
+import { fleetNameFromCa, readKubeconfig } from "#platform/host/clients/read-kubeconfig.ts";
+import { kubeDirectory, listSavedKubeconfigs, savedKubeconfigPath } from "#platform/host/clients/saved-kubeconfigs.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { requireNewFile } from "#platform/host/new-file.ts";
+import { syncDirectory } from "#platform/host/write-durably.ts";
+import { certificateSha256 } from "#platform/pki/fingerprint.ts";
+import { nodeNamePattern } from "#protocol/join-exchange.ts";
 import type { VoterKubeconfig } from "../cli/laptop-actions.ts";
 import type { KnownFleet } from "../cli/plan.ts";
 

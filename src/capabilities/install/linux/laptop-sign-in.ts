@@ -3,23 +3,18 @@ import { lookup } from "node:dns/promises";
 import { existsSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { z } from "zod";
-import { FleetUnreachableError, ignoreMissing, messageOf, UsageError } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { HttpsTransport } from "../../../platform/host/clients/https-transport.ts";
-import { writeKubeconfig } from "../../../platform/host/clients/kubeconfig.ts";
-import { savedKubeconfigPath } from "../../../platform/host/clients/saved-kubeconfigs.ts";
-import { randomHex } from "../../../platform/host/secure-random.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
-import { fetchUnverifiedCas } from "../../../platform/pki/authority-of-server.ts";
-import { authorityProof } from "../../../platform/pki/authority-proof.ts";
-import { createKeyAndCsr, isCertificateOf } from "../../../platform/pki/board-key.ts";
-import {
-  type FirstSignIn,
-  firstSignInPath,
-  firstSignInSchema,
-  laptopRequestSchema,
-} from "../../../protocol/first-sign-in.ts";
-import { type OwnerKey, ownerKeySchema } from "../../upgrades/contract/owner-key.ts";
+import { type OwnerKey, ownerKeySchema } from "#capabilities/upgrades/contract/owner-key.ts";
+import { FleetUnreachableError, ignoreMissing, messageOf, UsageError } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
+import { writeKubeconfig } from "#platform/host/clients/kubeconfig.ts";
+import { savedKubeconfigPath } from "#platform/host/clients/saved-kubeconfigs.ts";
+import { randomHex } from "#platform/host/secure-random.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
+import { fetchUnverifiedCas } from "#platform/pki/authority-of-server.ts";
+import { authorityProof } from "#platform/pki/authority-proof.ts";
+import { createKeyAndCsr, isCertificateOf } from "#platform/pki/board-key.ts";
+import { type FirstSignIn, firstSignInPath, firstSignInSchema, laptopRequestSchema } from "#protocol/first-sign-in.ts";
 import type { SignedIn, SignInRequest } from "../cli/card-actions.ts";
 import { createPrivateFile } from "./laptop-kubeconfigs.ts";
 

@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
-import { writeReleaseLists } from "../../upgrades/linux/list-release.ts";
+import { writeReleaseLists } from "#capabilities/upgrades/linux/list-release.ts";
 import type { ReleaseFlags } from "../cli/install-release.ts";
 import { openInstallRelease } from "./open-install-release.ts";
 

@@ -2,25 +2,25 @@
 import { createHash } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
-import { openPackagedRelease } from "../../../platform/host/packaged-release.ts";
-import {
-  checkReleaseFile,
-  findReleaseSource,
-  type ReleaseSource,
-  readSmallFile,
-} from "../../../platform/host/release-source.ts";
-import { explainFullScratch, makeScratch } from "../../../platform/host/scratch-directory.ts";
-import { signedTextBytesMax } from "../../upgrades/contract/orders.ts";
+import { signedTextBytesMax } from "#capabilities/upgrades/contract/orders.ts";
 import {
   type ReleaseFile,
   type ReleaseList,
   releaseList,
   releaseListName,
-} from "../../upgrades/contract/release-list.ts";
+} from "#capabilities/upgrades/contract/release-list.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
+import { openPackagedRelease } from "#platform/host/packaged-release.ts";
+import {
+  checkReleaseFile,
+  findReleaseSource,
+  type ReleaseSource,
+  readSmallFile,
+} from "#platform/host/release-source.ts";
+import { explainFullScratch, makeScratch } from "#platform/host/scratch-directory.ts";
 import type { BoardArchitecture, CheckedFile, InstallRelease, ReleaseFlags } from "../cli/install-release.ts";
 
 const checksumsName = "SHA256SUMS";

@@ -3,8 +3,8 @@ import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 
 const fileBytesMax = 4_096;
 

@@ -1,5 +1,5 @@
 import { expect, it, vi } from "vitest";
-import { UsageError } from "../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { LinkError, LoginPromptError } from "../cli/board-shell.ts";
 import { loginFailure } from "./ssh-failure.ts";
 

@@ -1,7 +1,7 @@
 /** Explains why ssh ended, from its standard error. */
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { localNetworkHint } from "../../../platform/host/local-network-hint.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { localNetworkHint } from "#platform/host/local-network-hint.ts";
 import { LinkError, LoginPromptError } from "../cli/board-shell.ts";
 
 /** Builds the error for an ssh process that ended before the login was complete. */

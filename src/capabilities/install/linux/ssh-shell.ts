@@ -6,11 +6,11 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
-import { hasErrorCode, UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { quoteForShell } from "../../../lib/quote-for-shell.ts";
-import { Semaphore } from "../../../lib/semaphore.ts";
-import { randomHex } from "../../../platform/host/secure-random.ts";
+import { hasErrorCode, UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import { randomHex } from "#platform/host/secure-random.ts";
 import type { BoardShell, ScriptResult, ShellRequest } from "../cli/board-shell.ts";
 import type { CheckedFile } from "../cli/install-release.ts";
 import { linkFailure, loginFailure } from "./ssh-failure.ts";

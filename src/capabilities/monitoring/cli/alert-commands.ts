@@ -1,15 +1,15 @@
 /** `bramble alerts`: adds, tests and silences receivers. Each is an AlertReceiver, which kubectl can write too. */
 
 import { Argument, type Command, Option } from "commander";
-import { formatTime } from "../../../api/meta/time.ts";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { getObjects } from "../../../cli/objects/get-command.ts";
-import { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { durationParser, nameParser } from "../../../cli/option-values.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { getObjects } from "#cli/objects/get-command.ts";
+import { ObjectSession } from "#cli/objects/object-session.ts";
+import { durationParser, nameParser } from "#cli/option-values.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { type AlertReceiver, alertReceiverResource } from "../contract/alert-receiver.ts";
 import { buildMatch, buildReceiver, buildTestPatch } from "../contract/receiver-settings.ts";
 import { type AlertSubject, alertSubjects, type ReceiverType, receiverTypes } from "../contract/receiver-types.ts";

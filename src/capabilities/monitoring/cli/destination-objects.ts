@@ -1,16 +1,16 @@
 /** Writes a receiver or an export, with a Secret for its credentials, and waits for the leader's result. */
 import * as fs from "node:fs";
 import type { Command } from "commander";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
-import type { Resource } from "../../../api/resource.ts";
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
-import { readUserFile, standardInput } from "../../../lib/read-user-file.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import type { Resource } from "#api/resource.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
+import { readUserFile, standardInput } from "#lib/read-user-file.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import {
   buildSecretOwnerPatch,
   type DestinationObjects,

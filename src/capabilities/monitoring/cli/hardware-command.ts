@@ -1,12 +1,12 @@
 /** `bramble hardware`: shows the hardware of this board or another one. */
 
 import type { Command } from "commander";
-import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { successBody } from "../../../client/reply.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { type BoardHardware, boardHardwareSchema, formatWifi } from "../../../protocol/board-hardware.ts";
+import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "#cli/cli-actions.ts";
+import { formatOption, type OutputFormat, textTable } from "#cli/output.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { successBody } from "#client/reply.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { type BoardHardware, boardHardwareSchema, formatWifi } from "#protocol/board-hardware.ts";
 import type { MonitoringActions } from "./monitoring-actions.ts";
 
 export function addHardwareCommand(program: Command, actions: CliActions & MonitoringActions, io: CliContext): void {

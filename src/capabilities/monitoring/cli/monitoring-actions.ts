@@ -1,5 +1,5 @@
 /** The actions behind `bramble hardware` and `bramble report`. */
-import type { BoardHardware } from "../../../protocol/board-hardware.ts";
+import type { BoardHardware } from "#protocol/board-hardware.ts";
 
 export interface MonitoringActions {
   /** The hardware of this machine, with or without a fleet. */

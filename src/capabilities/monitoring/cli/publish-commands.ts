@@ -1,15 +1,15 @@
 /** `bramble telemetry publish` and `unpublish`: write and delete a TelemetryExport, which sends the public topics to a user's broker. */
 
 import { type Command, Option } from "commander";
-import { eventResource } from "../../../api/kinds/event.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import { nameParser } from "../../../cli/option-values.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { telemetryRoot } from "../../../protocol/telemetry/topics.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "#cli/cli-actions.ts";
+import { nameParser } from "#cli/option-values.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { telemetryRoot } from "#protocol/telemetry/topics.ts";
 import { brokerSchemes, buildDestination, deliveringCondition } from "../contract/destination-settings.ts";
 import {
   hasRetainedTopics,

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import type { CliActions } from "../../../cli/cli-actions.ts";
+import type { CliActions } from "#cli/cli-actions.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import type { MonitoringActions } from "./monitoring-actions.ts";
 
 async function report(actions: Partial<CliActions & MonitoringActions>) {

@@ -4,30 +4,30 @@
  */
 
 import type { Command } from "commander";
-import { eventResource } from "../../../api/kinds/event.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { publicEventMessage, publicStateMessage } from "../../../api/rules/pod-output.ts";
-import { defaultPorts } from "../../../api/services/kept-ports.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { publicEventMessage, publicStateMessage } from "#api/rules/pod-output.ts";
+import { defaultPorts } from "#api/services/kept-ports.ts";
 import {
   type AdministratorFiles,
   type CliActions,
   type CliContext,
   defaultPodCidr,
   type FleetConnection,
-} from "../../../cli/cli-actions.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { successBody } from "../../../client/reply.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { inParallel } from "../../../lib/in-parallel.ts";
-import type { BoardHardware } from "../../../protocol/board-hardware.ts";
-import { votersPath } from "../../../protocol/operations-exchange.ts";
-import { withoutLogLines } from "../../../protocol/telemetry/news.ts";
-import { overviewPath, overviewSchema } from "../../../protocol/telemetry/overview.ts";
+} from "#cli/cli-actions.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { successBody } from "#client/reply.ts";
+import { messageOf } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import type { BoardHardware } from "#protocol/board-hardware.ts";
+import { votersPath } from "#protocol/operations-exchange.ts";
+import { withoutLogLines } from "#protocol/telemetry/news.ts";
+import { overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import { fetchBoardHardware } from "./hardware-command.ts";
 import type { MonitoringActions } from "./monitoring-actions.ts";
 import { createSecretRedactor } from "./without-secrets.ts";

@@ -1,16 +1,16 @@
 /** `bramble uplink`: each board's bytes this month, by purpose. */
 import type { Command } from "commander";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { successBody } from "../../../client/reply.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { inParallel } from "../../../lib/in-parallel.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { type UplinkUse, uplinkUseSchema } from "../../../protocol/telemetry/node-telemetry.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { formatOption, type OutputFormat, textTable } from "#cli/output.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { successBody } from "#client/reply.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { messageOf } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { type UplinkUse, uplinkUseSchema } from "#protocol/telemetry/node-telemetry.ts";
 
 type Answer = { readonly board: string } & (UplinkUse | { readonly problem: string });
 

@@ -1,15 +1,15 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { define, definitionPrefix, flag, int32, requiredText, text, textList } from "../../../api/meta/schema.ts";
-import { time, timeValue } from "../../../api/meta/time.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { isTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
-import { validateEach, validateText } from "../../../api/validation/checks.ts";
-import { dnsLabel, dnsSubdomain } from "../../../api/validation/names.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, definitionPrefix, flag, int32, requiredText, text, textList } from "#api/meta/schema.ts";
+import { time, timeValue } from "#api/meta/time.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { isTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { type Cause, forbidden, invalid, required } from "#api/validation/cause.ts";
+import { validateEach, validateText } from "#api/validation/checks.ts";
+import { dnsLabel, dnsSubdomain } from "#api/validation/names.ts";
 import {
   addressColumn,
   brambleGroup,

@@ -1,6 +1,6 @@
 /** Builds a receiver or an export from a user's settings. The dashboard imports this file without the kinds' schemas. */
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { UsageError } from "#lib/errors.ts";
 
 /** Only administrators can read and write Secrets in this namespace. */
 export const destinationNamespace = "kube-system";

@@ -1,15 +1,15 @@
 /** The fields that alert receivers and topic exports share: an external address, and its delivery status. */
 
-import type { Column } from "../../../api/define-resource.ts";
-import type { Secret } from "../../../api/kinds/secret.ts";
-import { type Condition, conditionSchema, findCondition } from "../../../api/meta/condition.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { mapList, text } from "../../../api/meta/schema.ts";
-import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
-import { validateText } from "../../../api/validation/checks.ts";
-import { dnsSubdomain } from "../../../api/validation/names.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import type { Column } from "#api/define-resource.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { type Condition, conditionSchema, findCondition } from "#api/meta/condition.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { mapList, text } from "#api/meta/schema.ts";
+import { type Cause, forbidden, invalid, required } from "#api/validation/cause.ts";
+import { validateText } from "#api/validation/checks.ts";
+import { dnsSubdomain } from "#api/validation/names.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import { deliveringCondition, destinationNamespace, findUrlError } from "./destination-settings.ts";
 
 export const brambleGroup = { group: "bramble.io", version: "v1" } as const;

@@ -1,10 +1,10 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { type ApiObject, objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { define, definitionPrefix } from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { type ApiObject, objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, definitionPrefix } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
 import {
   addressColumn,
   brambleGroup,

@@ -1,10 +1,10 @@
 /** The pages `#/alerts`, `#/alerts/new` and `#/alerts/change/NAME`. */
 import { useSignal } from "@preact/signals";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { Nothing, Page } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { Nothing, Page } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
 import type { AlertReceiver } from "../contract/alert-receiver.ts";
 import { isTestPending, ReceiverCard } from "./receiver-card.tsx";
 import { ReceiverForm } from "./receiver-form.tsx";

@@ -1,4 +1,4 @@
-import type { FirstStep } from "../../../dashboard/extension.tsx";
+import type { FirstStep } from "#dashboard/extension.tsx";
 
 export const alertStep: FirstStep = {
   rank: 3,

@@ -1,6 +1,6 @@
 /** Adds the alert receivers to the dashboard. */
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
 
 export const monitoringDashboard: DashboardExtension = {
   pages: [

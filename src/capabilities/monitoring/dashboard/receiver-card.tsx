@@ -1,10 +1,10 @@
 /** One alert receiver: whether messages reach it, which ones it gets, and its buttons. */
-import { formatTime } from "../../../api/meta/time.ts";
-import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { Ago, Badge } from "../../../dashboard/parts/figures.tsx";
-import { Facts } from "../../../dashboard/parts/page.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { formatCount } from "../../../dashboard/state/format-values.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { Ago, Badge } from "#dashboard/parts/figures.tsx";
+import { Facts } from "#dashboard/parts/page.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { formatCount } from "#dashboard/state/format-values.ts";
 import type { AlertReceiver } from "../contract/alert-receiver.ts";
 import { deliveringCondition } from "../contract/destination-settings.ts";
 import { defaultHeartbeatSeconds, testAnnotation } from "../contract/receiver-types.ts";

@@ -1,9 +1,9 @@
 /** The form that adds or changes an alert receiver, and then asks for a test message. */
-import { errorMessage, showNotice } from "../../../dashboard/parts/actions.tsx";
-import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
-import { BoardPicker, CheckField, SelectField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import { type Draft, useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import { summary } from "../../../dashboard/store.ts";
+import { errorMessage, showNotice } from "#dashboard/parts/actions.tsx";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { BoardPicker, CheckField, SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
+import { type Draft, useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { summary } from "#dashboard/store.ts";
 import type { AlertReceiver } from "../contract/alert-receiver.ts";
 import { destinationNamespace } from "../contract/destination-settings.ts";
 import { alertSubjects, defaultHeartbeatSeconds, isChatType, receiverTypes } from "../contract/receiver-types.ts";

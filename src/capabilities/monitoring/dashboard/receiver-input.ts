@@ -1,6 +1,6 @@
 /** Converts between a receiver and the fields of its form. Pure. */
-import type { PlannedChange } from "../../../dashboard/link/planned-change.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { AlertReceiver } from "../contract/alert-receiver.ts";
 import { buildMatch, buildReceiver, type ReceiverOptions } from "../contract/receiver-settings.ts";
 import { type AlertSubject, isChatType, type ReceiverType } from "../contract/receiver-types.ts";

@@ -1,9 +1,9 @@
 /** The requests for alert receivers. The objects are not parsed, because their schema is large. */
 
-import { apiPath } from "../../../api/api-path.ts";
-import type { Action, KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { session } from "../../../dashboard/store.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { Action, KubeApi } from "#dashboard/link/kube-api.ts";
+import { session } from "#dashboard/store.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { AlertReceiver } from "../contract/alert-receiver.ts";
 import { buildSecretOwnerPatch, destinationNamespace } from "../contract/destination-settings.ts";
 import { buildTestPatch } from "../contract/receiver-settings.ts";

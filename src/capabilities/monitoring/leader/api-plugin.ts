@@ -1,7 +1,7 @@
 /** The additions of this capability to the API server. */
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { isOfKind } from "../../../api/resource.ts";
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isOfKind } from "#api/resource.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
 import { alertReceiverResource } from "../contract/alert-receiver.ts";
 import { isChatType } from "../contract/receiver-types.ts";
 import { hasRetainedTopics, telemetryExportResource } from "../contract/telemetry-export.ts";

@@ -1,7 +1,7 @@
 /** Reports alert receivers and brokers that the fleet cannot deliver to. Pure. */
 
-import { findCondition } from "../../../api/meta/condition.ts";
-import type { Trouble } from "../../../telemetry/attention/trouble.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
 import type { AlertReceiver } from "../contract/alert-receiver.ts";
 import { deliveringCondition } from "../contract/destination-settings.ts";
 import type { TelemetryExport } from "../contract/telemetry-export.ts";

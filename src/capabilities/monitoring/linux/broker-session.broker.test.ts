@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from "vitest";
-import { Mosquitto } from "../../../../test/support/platform/mqtt/mosquitto.ts";
+import { Mosquitto } from "#test/support/platform/mqtt/mosquitto.ts";
 import { connectBroker } from "./broker-session.ts";
 
 it("a message above the broker's limit ends the session, with its topic and the limit", async () => {

@@ -2,10 +2,10 @@
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { MqttClient } from "mqtt";
-import { messageOf } from "../../../lib/errors.ts";
-import { toConnectionError, toSocketOptions } from "../../../platform/host/network/connect-options.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
-import { createPingTimer } from "../../../platform/mqtt/ping-timer.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toConnectionError, toSocketOptions } from "#platform/host/network/connect-options.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { createPingTimer } from "#platform/mqtt/ping-timer.ts";
 import type { BrokerSession, BrokerSessionOptions, Destination } from "../leader/ports.ts";
 
 /** The broker publishes the last will after 1.5 times this interval. */

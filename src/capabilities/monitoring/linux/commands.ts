@@ -1,6 +1,6 @@
-import type { CommandSet } from "../../../cli/command-set.ts";
-import { findCommand } from "../../../cli/program-commands.ts";
-import { restrictToLinux } from "../../../platform/host/board-only.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import { findCommand } from "#cli/program-commands.ts";
+import { restrictToLinux } from "#platform/host/board-only.ts";
 import { addAlertCommands } from "../cli/alert-commands.ts";
 import { addHardwareCommand } from "../cli/hardware-command.ts";
 import type { MonitoringActions } from "../cli/monitoring-actions.ts";
@@ -11,7 +11,7 @@ import { addUplinkCommand } from "../cli/uplink-command.ts";
 export const monitoringCommands: CommandSet<MonitoringActions> = {
   actions: {
     ...restrictToLinux({
-      hardware: async () => (await import("../../../platform/host/measurements/read-hardware.ts")).readHardware(),
+      hardware: async () => (await import("#platform/host/measurements/read-hardware.ts")).readHardware(),
       journal: async () => (await import("./report-files.ts")).readJournal(),
     }),
     writeArchive: async (path, files) => (await import("./report-files.ts")).writeArchive(path, files),

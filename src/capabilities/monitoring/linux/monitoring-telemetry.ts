@@ -1,5 +1,5 @@
 /** The leader sends alerts and publishes on users' own brokers. Every voter reports the deliveries that fail. */
-import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 import { alertReceiverResource } from "../contract/alert-receiver.ts";
 import { telemetryExportResource } from "../contract/telemetry-export.ts";
 import { serveDestinations } from "../leader/destinations/serve-destinations.ts";

@@ -1,10 +1,10 @@
 /** Carries alerts and topics to servers that an administrator has named, over HTTP and MQTT. */
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
-import { untilAborted } from "../../../lib/until-aborted.ts";
-import { toConnectionError, toSocketOptions } from "../../../platform/host/network/connect-options.ts";
-import { basicAuthorization } from "../../../platform/http/http-exchange.ts";
-import { createProxyAgent, findLoginError, toProxyError } from "../../../platform/http/proxy-agent.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
+import { toConnectionError, toSocketOptions } from "#platform/host/network/connect-options.ts";
+import { basicAuthorization } from "#platform/http/http-exchange.ts";
+import { createProxyAgent, findLoginError, toProxyError } from "#platform/http/proxy-agent.ts";
 import type { Carrier, Destination, WebAnswer, WebRequest } from "../leader/ports.ts";
 import { connectBroker } from "./broker-session.ts";
 

@@ -3,8 +3,8 @@ import { writeFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { pack } from "tar-stream";
-import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 
 const linesMax = 5_000;
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { runCommand, runCommandWithPrefix } from "../../../platform/host/run-command.ts";
+import { runCommand, runCommandWithPrefix } from "#platform/host/run-command.ts";
 import { removeUplinkTable, renderUplinkTable, takeUplinkCounts } from "./uplink-counters.ts";
 
 const namespace = `uplink-${process.pid}`;

@@ -1,8 +1,8 @@
 /** Counts the IPv4 packets that cross the board's default route beyond its LAN, in a dedicated nftables table. */
 import { z } from "zod";
-import type { Endpoint } from "../../../lib/endpoint.ts";
-import type { RunCommand } from "../../../platform/host/run-command.ts";
-import { runIfTableExists } from "../../../platform/nftables/unless-absent.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
+import { runIfTableExists } from "#platform/nftables/unless-absent.ts";
 import type { WireBytes } from "../board/uplink/plan.ts";
 
 const name = "bramble-uplink";

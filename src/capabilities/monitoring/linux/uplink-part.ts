@@ -4,28 +4,23 @@ import { readFile } from "node:fs/promises";
 import { isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
-import {
-  bridgeDestinationFeed,
-  streamServersList,
-  trafficFeed,
-  uplinkUseService,
-} from "../../../agent/agent-services.ts";
-import { textServer } from "../../../agent/streams/stream-servers.ts";
-import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { type Endpoint, formatEndpoint } from "../../../lib/endpoint.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { forgetOldest } from "../../../lib/forget-oldest.ts";
-import { formatPrefix } from "../../../lib/ipv4.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type ContextFor, definePart, startLoop } from "../../../platform/board/board-part.ts";
-import { readKernelFile } from "../../../platform/host/measurements/kernel-text.ts";
-import { defaultLink } from "../../../platform/host/network/default-link.ts";
-import { lanLinks } from "../../../platform/host/network/own-address.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
-import { type UplinkUse, uplinkUseSchema } from "../../../protocol/telemetry/node-telemetry.ts";
+import { bridgeDestinationFeed, streamServersList, trafficFeed, uplinkUseService } from "#agent/agent-services.ts";
+import { textServer } from "#agent/streams/stream-servers.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { type Endpoint, formatEndpoint } from "#lib/endpoint.ts";
+import { messageOf } from "#lib/errors.ts";
+import { forgetOldest } from "#lib/forget-oldest.ts";
+import { formatPrefix } from "#lib/ipv4.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type ContextFor, definePart, startLoop } from "#platform/board/board-part.ts";
+import { readKernelFile } from "#platform/host/measurements/kernel-text.ts";
+import { defaultLink } from "#platform/host/network/default-link.ts";
+import { lanLinks } from "#platform/host/network/own-address.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
+import { type UplinkUse, uplinkUseSchema } from "#protocol/telemetry/node-telemetry.ts";
 import {
   addToMonthlyUse,
   noBytes,

@@ -1,6 +1,6 @@
-import type { BoardServiceChange } from "../../../api/services/board-service.ts";
-import { clusterDnsName, clusterDnsNamespace } from "../../../api/services/cluster-dns.ts";
-import { defaultServiceRange } from "../../../api/services/service-range.ts";
+import type { BoardServiceChange } from "#api/services/board-service.ts";
+import { clusterDnsName, clusterDnsNamespace } from "#api/services/cluster-dns.ts";
+import { defaultServiceRange } from "#api/services/service-range.ts";
 
 /**
  * The Service `<namespace>/<name>` that has the name server's address although it is not `kube-dns`. A fleet from an

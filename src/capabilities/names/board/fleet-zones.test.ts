@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { anEndpoint, aService } from "../../../../test/support/capabilities/names/board/services.ts";
+import { anEndpoint, aService } from "#test/support/capabilities/names/board/services.ts";
 import { findConflictingService } from "./address-claim.ts";
 import { answerQuery } from "./answer-query.ts";
 import { FleetZones, reverseZones } from "./fleet-zones.ts";

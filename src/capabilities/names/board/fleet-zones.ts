@@ -1,7 +1,7 @@
 /** The fleet's DNS zones on this board. It takes Services and returns the zones that change. */
 
-import type { BoardServiceChange } from "../../../api/services/board-service.ts";
-import { parseAddress } from "../../../lib/ipv4.ts";
+import type { BoardServiceChange } from "#api/services/board-service.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 import { isDomainName, serviceRecords, type ZoneRecord } from "./service-records.ts";
 import { Zone } from "./zone.ts";
 

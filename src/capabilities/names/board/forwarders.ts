@@ -1,4 +1,4 @@
-import { parseResolvConf } from "../../../lib/resolv-conf.ts";
+import { parseResolvConf } from "#lib/resolv-conf.ts";
 
 /** glibc also uses at most three resolvers. */
 const serversMax = 3;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { anEndpoint, aService } from "../../../../test/support/capabilities/names/board/services.ts";
-import { networkGrant, networkRequest } from "../../compose/contract/networks.ts";
+import { networkGrant, networkRequest } from "#capabilities/compose/contract/networks.ts";
+import { anEndpoint, aService } from "#test/support/capabilities/names/board/services.ts";
 import { serviceRecords } from "./service-records.ts";
 
 const records = (service: Parameters<typeof aService>[0]) =>

@@ -1,7 +1,7 @@
 /** The DNS records of one Service, as defined by Kubernetes' specification of DNS-based service discovery (1.1.0). */
-import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
-import { listServiceAliases } from "../../compose/contract/annotations.ts";
-import { listServiceNames } from "../../compose/contract/networks.ts";
+import type { BoardService, BoardServiceEndpoint } from "#api/services/board-service.ts";
+import { listServiceAliases } from "#capabilities/compose/contract/annotations.ts";
+import { listServiceNames } from "#capabilities/compose/contract/networks.ts";
 
 /** A DNS record in zone file format, without TTL and class: `web.default.svc.cluster.local. A 10.43.0.7`. */
 export type ZoneRecord = string;

@@ -1,8 +1,8 @@
 /** Reads the host names and stub domains that a fleet's pods can resolve besides the names of Services. */
 
-import { clusterDomain } from "../../../api/services/cluster-dns.ts";
-import { isIpAddress } from "../../../api/validation/network.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import { clusterDomain } from "#api/services/cluster-dns.ts";
+import { isIpAddress } from "#api/validation/network.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 export interface FleetNames {
   /** Addresses by name. A name that begins with `*.` stands for that domain and all names in it. */

@@ -1,17 +1,17 @@
 /** Refuses host names and stub domains that the boards could not serve. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import type { ConfigMap } from "../../../api/kinds/config-map.ts";
-import { isConfigMap, isService } from "../../../api/kinds/kind-guards.ts";
-import { serviceResource } from "../../../api/kinds/service.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { clusterDnsName, clusterDnsNamespace, fleetNamesMap } from "../../../api/services/cluster-dns.ts";
-import { defaultServiceRange } from "../../../api/services/service-range.ts";
-import { forbidden } from "../../../api/validation/cause.ts";
-import { forKind } from "../../../apiserver/admission/admission.ts";
-import { objectKey } from "../../../apiserver/storage/object-key.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { variantBaseName } from "../../rollouts/contract/values/variant.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ConfigMap } from "#api/kinds/config-map.ts";
+import { isConfigMap, isService } from "#api/kinds/kind-guards.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { clusterDnsName, clusterDnsNamespace, fleetNamesMap } from "#api/services/cluster-dns.ts";
+import { defaultServiceRange } from "#api/services/service-range.ts";
+import { forbidden } from "#api/validation/cause.ts";
+import { forKind } from "#apiserver/admission/admission.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import { variantBaseName } from "#capabilities/rollouts/contract/values/variant.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { readFleetNames } from "../contract/fleet-names.ts";
 
 function isFleetNames(object: ApiObject): object is ConfigMap {

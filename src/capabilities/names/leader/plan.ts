@@ -1,6 +1,6 @@
 /** Plans the Service `kube-dns`. Each board's name server answers its own pods at this Service's address. */
-import type { Service } from "../../../api/kinds/service.ts";
-import { clusterDnsName as name, clusterDnsNamespace as namespace } from "../../../api/services/cluster-dns.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { clusterDnsName as name, clusterDnsNamespace as namespace } from "#api/services/cluster-dns.ts";
 
 export type ClusterDnsPlan =
   | { readonly kind: "nothing" }

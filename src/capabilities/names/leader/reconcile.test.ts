@@ -1,10 +1,10 @@
 import { afterAll, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { SharedInformers } from "../../../client/shared-informers.ts";
-import { runControllers } from "../../../controllers/start-controllers.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { seededRandom } from "../../../lib/random.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { clusterDnsController } from "./reconcile.ts";
 
 const server = await TestApi.open();

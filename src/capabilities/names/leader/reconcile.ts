@@ -1,10 +1,10 @@
 /** Creates the Service `kube-dns`, and records an event if another Service has its address. */
-import { serviceResource } from "../../../api/kinds/service.ts";
-import { clusterDnsName, clusterDnsNamespace } from "../../../api/services/cluster-dns.ts";
-import { type Controller, done, type Outcome } from "../../../client/controller.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { defineController, watch } from "../../../client/define-controller.ts";
-import { EventRecorder } from "../../../client/event-recorder.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { clusterDnsName, clusterDnsNamespace } from "#api/services/cluster-dns.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
 import { planClusterDns } from "./plan.ts";
 
 const key = `${clusterDnsNamespace}/${clusterDnsName}`;

@@ -3,14 +3,14 @@
  * another port, and the old one ends once the new one has the zones and the board's rules direct queries to it.
  */
 import { createHash } from "node:crypto";
-import { delay, pulseMs } from "../../../lib/clock.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { FreezeDetector } from "../../../platform/host/frozen-process.ts";
-import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
-import { listKernelDirectory } from "../../../platform/host/measurements/kernel-text.ts";
-import { ServerRenewal } from "../../../platform/host/server-renewal.ts";
+import { delay, pulseMs } from "#lib/clock.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
+import { FreezeDetector } from "#platform/host/frozen-process.ts";
+import { endProcess, isRunning } from "#platform/host/lasting-process.ts";
+import { listKernelDirectory } from "#platform/host/measurements/kernel-text.ts";
+import { ServerRenewal } from "#platform/host/server-renewal.ts";
 import { renderServerConfig, type ServerConfig } from "../board/server-config.ts";
 import { askNameServer } from "./ask-name-server.ts";
 import { detectSupportedSettings, startServer } from "./server-process.ts";

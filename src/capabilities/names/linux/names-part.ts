@@ -1,21 +1,15 @@
 /** Name resolution on a board: its name server, the route to it, and the resolver settings of pods. */
 
-import { awaitsNamesFeed, nameResolutionFeed, podsService } from "../../../agent/agent-services.ts";
-import { fleetNamesMap } from "../../../api/services/cluster-dns.ts";
-import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { dnsRouteFeed } from "../../../network/network-services.ts";
-import { gatewayOf } from "../../../network/render/links.ts";
-import {
-  type ContextFor,
-  combineParts,
-  definePart,
-  type RunningPart,
-  startLoop,
-} from "../../../platform/board/board-part.ts";
-import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
-import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/network/board-resolvers.ts";
+import { awaitsNamesFeed, nameResolutionFeed, podsService } from "#agent/agent-services.ts";
+import { fleetNamesMap } from "#api/services/cluster-dns.ts";
+import { serviceRangeOf } from "#api/services/service-range.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { dnsRouteFeed } from "#network/network-services.ts";
+import { gatewayOf } from "#network/render/links.ts";
+import { type ContextFor, combineParts, definePart, type RunningPart, startLoop } from "#platform/board/board-part.ts";
+import { boardsOfSlice } from "#platform/board/read-slice.ts";
+import { type BoardResolvers, readBoardResolvers } from "#platform/host/network/board-resolvers.ts";
 import { findConflictingService } from "../board/address-claim.ts";
 import { chooseForwarders } from "../board/forwarders.ts";
 import { readFleetNames } from "../contract/fleet-names.ts";

@@ -2,11 +2,11 @@
  * Follows the board's own resolvers, and reports when none answers. They are probed only after the name server has
  * waited for them, so a board whose pods need no outside names sends nothing.
  */
-import { type Clock, msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import type { Part } from "../../../lib/parts/part-loop.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/network/board-resolvers.ts";
+import { type Clock, msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { Part } from "#lib/parts/part-loop.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { type BoardResolvers, readBoardResolvers } from "#platform/host/network/board-resolvers.ts";
 import { askNameServer } from "./ask-name-server.ts";
 import type { Names } from "./start-names.ts";
 

@@ -1,9 +1,9 @@
 /** Starts the process of the board's name server, which may outlive this process. */
-import { UsageError } from "../../../lib/errors.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import { identifyProcess, type LastingProcess, spawnDetachedServer } from "../../../platform/host/lasting-process.ts";
-import { programVersion } from "../../../platform/host/program-version.ts";
-import { isInstalled, runCommand } from "../../../platform/host/run-command.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { identifyProcess, type LastingProcess, spawnDetachedServer } from "#platform/host/lasting-process.ts";
+import { programVersion } from "#platform/host/program-version.ts";
+import { isInstalled, runCommand } from "#platform/host/run-command.ts";
 import { type NewerSetting, newerSettings } from "../board/server-config.ts";
 
 const program = "unbound";

@@ -1,7 +1,7 @@
 /** A record of the running name servers for the next process of bramble. */
 import { rm } from "node:fs/promises";
 import { z } from "zod";
-import { readRunRecord, writeRunRecord } from "../../../platform/host/run-record.ts";
+import { readRunRecord, writeRunRecord } from "#platform/host/run-record.ts";
 
 const serverSchema = z.object({
   pid: z.int().positive(),

@@ -1,9 +1,9 @@
 /** Starts and removes name resolution on a board: its zones and its name server. */
-import type { BoardServiceChange } from "../../../api/services/board-service.ts";
-import { clusterDomain } from "../../../api/services/cluster-dns.ts";
-import { defaultServiceRange } from "../../../api/services/service-range.ts";
-import type { PartContext } from "../../../lib/parts/part-loop.ts";
-import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
+import type { BoardServiceChange } from "#api/services/board-service.ts";
+import { clusterDomain } from "#api/services/cluster-dns.ts";
+import { defaultServiceRange } from "#api/services/service-range.ts";
+import type { PartContext } from "#lib/parts/part-loop.ts";
+import { endProcess, isRunning } from "#platform/host/lasting-process.ts";
 import { podZone } from "../board/answer-query.ts";
 import { FleetZones } from "../board/fleet-zones.ts";
 import type { Zone } from "../board/zone.ts";

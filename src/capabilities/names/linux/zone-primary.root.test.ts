@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from "vitest";
-import { freePort } from "../../../../test/support/free-ports.ts";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import { loopbackNetwork } from "../../../../test/support/loopback-network.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { endProcess } from "../../../platform/host/lasting-process.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { endProcess } from "#platform/host/lasting-process.ts";
+import { freePort } from "#test/support/free-ports.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { loopbackNetwork } from "#test/support/loopback-network.ts";
 import { renderServerConfig } from "../board/server-config.ts";
 import { Zone } from "../board/zone.ts";
 import { queryZoneSerial } from "./name-server.ts";

@@ -11,7 +11,7 @@ import {
   RECURSION_DESIRED,
   streamEncode,
 } from "dns-packet";
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { answerQuery, type DnsAnswer } from "../board/answer-query.ts";
 import type { ZoneRecord } from "../board/service-records.ts";
 import type { Zone } from "../board/zone.ts";

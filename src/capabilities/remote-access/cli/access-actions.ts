@@ -1,5 +1,5 @@
 /** The actions behind `bramble ssh` and `bramble tunnel`. */
-import type { AdministratorFiles, CliContext, CommandOutput } from "../../../cli/cli-actions.ts";
+import type { AdministratorFiles, CliContext, CommandOutput } from "#cli/cli-actions.ts";
 import type { AccessTarget } from "../contract/access-request.ts";
 
 export interface SshRequest {

@@ -1,13 +1,13 @@
 /** `bramble ssh`. */
 import { type Command, Option } from "commander";
-import { chooseBoards, hasBoardChoice } from "../../../cli/board-choice.ts";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { ExitCode } from "../../../cli/objects/exit-code.ts";
-import { nameParser } from "../../../cli/option-values.ts";
-import { addGroupOptions, type GroupFlags, type RunOnBoard, runOnBoards } from "../../../cli/run-on-boards.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { chooseBoards, hasBoardChoice } from "#cli/board-choice.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { ExitCode } from "#cli/objects/exit-code.ts";
+import { nameParser } from "#cli/option-values.ts";
+import { addGroupOptions, type GroupFlags, type RunOnBoard, runOnBoards } from "#cli/run-on-boards.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { AccessActions } from "./access-actions.ts";
 
 /** The options of ssh(1). rsync and git put some of them before the destination. */

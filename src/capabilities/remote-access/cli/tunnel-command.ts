@@ -1,9 +1,9 @@
 /** `bramble tunnel`. */
 import type { Command } from "commander";
-import type { AdministratorFiles, CliContext } from "../../../cli/cli-actions.ts";
-import { nameParser, optionalPortParser, portParser } from "../../../cli/option-values.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { AdministratorFiles, CliContext } from "#cli/cli-actions.ts";
+import { nameParser, optionalPortParser, portParser } from "#cli/option-values.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { AccessActions, Forward } from "./access-actions.ts";
 
 const forwardPattern = /^(?<local>\d+):(?:\[(?<ipv6>[\da-f:.]{2,45})\]|(?<name>[\w.-]{1,253})):(?<remote>\d+)$/iu;

@@ -1,6 +1,6 @@
 /** The requests of `bramble ssh` and `bramble tunnel` to a voter. */
-import { joinHostAndPort } from "../../../lib/endpoint.ts";
-import type { StreamRequest } from "../../../protocol/board-stream.ts";
+import { joinHostAndPort } from "#lib/endpoint.ts";
+import type { StreamRequest } from "#protocol/board-stream.ts";
 
 export type AccessRequest = Extract<StreamRequest, { readonly type: "remoteAccess" }>;
 export type AccessTarget = AccessRequest["target"];

@@ -1,5 +1,5 @@
 /** The frames of a resumable connection: one byte for the type, a 32-bit number, and for `data` that many bytes. */
-import { concatenate, toDataView } from "../../../lib/byte-arrays.ts";
+import { concatenate, toDataView } from "#lib/byte-arrays.ts";
 
 export type ConnectionFrame =
   /** The first frame on each route: the sender has received `count` payload frames on earlier routes. */

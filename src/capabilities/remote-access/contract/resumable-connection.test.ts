@@ -2,7 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { PassThrough, Readable } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { encodeFrame } from "./connection-frame.ts";
 import { gapMinutesMax, type LocalSocket, ResumableConnection, type Route } from "./resumable-connection.ts";
 

@@ -3,7 +3,7 @@
  * what it has sent until the other end confirms it, and repeats on a new route what has not arrived. Voters keep no
  * state, so the new route may lead through another voter.
  */
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { type ConnectionFrame, encodeFrame, type PayloadFrame, readFrames } from "./connection-frame.ts";
 import { SendWindow, windowBytesMax } from "./send-window.ts";
 

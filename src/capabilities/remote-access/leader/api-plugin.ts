@@ -1,7 +1,7 @@
 /** The additions of this capability to the API server. */
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import { clusterRole, rule } from "../../../apiserver/authorization/bootstrap/rules.ts";
-import { nameAfterPrefix, type PluginStream } from "../../../apiserver/streams/plugin-stream.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { clusterRole, rule } from "#apiserver/authorization/bootstrap/rules.ts";
+import { nameAfterPrefix, type PluginStream } from "#apiserver/streams/plugin-stream.ts";
 import { type AccessTarget, accessPaths } from "../contract/access-request.ts";
 
 export const remoteAccessApiPlugin: ApiPlugin = {

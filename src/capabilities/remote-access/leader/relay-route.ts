@@ -1,12 +1,12 @@
 /** Relays one route of a connection between the `bramble` command and a board. The voter does not read its frames. */
-import { ApiError } from "../../../api/api-error.ts";
-import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { boardErrorToApi, statusError } from "../../../apiserver/streams/board-refusal.ts";
-import type { ByteLink } from "../../../apiserver/streams/byte-link.ts";
-import type { StreamSources, Upgrade } from "../../../apiserver/streams/upgrade.ts";
-import { acceptWebSocket } from "../../../apiserver/streams/websocket/accept-websocket.ts";
-import { webSocketLink } from "../../../apiserver/streams/websocket/websocket-link.ts";
-import { type BoardStream, BoardStreamError, streamRequestSchema } from "../../../protocol/board-stream.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { boardErrorToApi, statusError } from "#apiserver/streams/board-refusal.ts";
+import type { ByteLink } from "#apiserver/streams/byte-link.ts";
+import type { StreamSources, Upgrade } from "#apiserver/streams/upgrade.ts";
+import { acceptWebSocket } from "#apiserver/streams/websocket/accept-websocket.ts";
+import { webSocketLink } from "#apiserver/streams/websocket/websocket-link.ts";
+import { type BoardStream, BoardStreamError, streamRequestSchema } from "#protocol/board-stream.ts";
 import { type AccessRequest, type AccessTarget, describeTarget } from "../contract/access-request.ts";
 
 /** Opens a stream to the board, or throws `ApiError`. Returns a function that accepts and relays the WebSocket. */

@@ -1,11 +1,11 @@
 /** The board's ends of the connections of `bramble ssh` and `bramble tunnel`. They outlive the streams that carry them. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import type { StreamEndpoint } from "../../../protocol/board-streams/stream-endpoint.ts";
+import { StreamRefusal } from "#agent/streams/stream-refusal.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
 import { type AccessRequest, type AccessTarget, describeTarget } from "../contract/access-request.ts";
 import { gapMinutesMax, ResumableConnection } from "../contract/resumable-connection.ts";
 import { type FoundTarget, findTarget, type TargetRules } from "./find-target.ts";

@@ -1,4 +1,4 @@
-import type { CommandSet } from "../../../cli/command-set.ts";
+import type { CommandSet } from "#cli/command-set.ts";
 import type { AccessActions } from "../cli/access-actions.ts";
 import { addSshCommand } from "../cli/ssh-command.ts";
 import { addTunnelCommand } from "../cli/tunnel-command.ts";

@@ -1,9 +1,9 @@
 /** The command's end of a connection to a board. It opens a new route whenever the present one breaks. */
 import { randomUUID } from "node:crypto";
-import { ApiError } from "../../../api/api-error.ts";
-import { delay } from "../../../lib/clock.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
+import { ApiError } from "#api/api-error.ts";
+import { delay } from "#lib/clock.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
 import { type AccessRequest, type AccessTarget, buildAccessPath, describeTarget } from "../contract/access-request.ts";
 import { gapMinutesMax, type LocalSocket, ResumableConnection, type Route } from "../contract/resumable-connection.ts";
 import type { VoterRoutes } from "./voter-routes.ts";

@@ -2,12 +2,12 @@
 import { lookup } from "node:dns/promises";
 import { BlockList, isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
-import { StreamRefusal } from "../../../agent/streams/stream-refusal.ts";
-import { isProxyable } from "../../../apiserver/streams/proxy/proxyable-address.ts";
-import type { RunOptions } from "../../../cli/cli-actions.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { createLinkCommands } from "../../../platform/host/network/link-commands.ts";
-import { type RunCommand, runCommand } from "../../../platform/host/run-command.ts";
+import { StreamRefusal } from "#agent/streams/stream-refusal.ts";
+import { isProxyable } from "#apiserver/streams/proxy/proxyable-address.ts";
+import type { RunOptions } from "#cli/cli-actions.ts";
+import { messageOf } from "#lib/errors.ts";
+import { createLinkCommands } from "#platform/host/network/link-commands.ts";
+import { type RunCommand, runCommand } from "#platform/host/run-command.ts";
 import type { AccessTarget } from "../contract/access-request.ts";
 
 export interface TargetRules {

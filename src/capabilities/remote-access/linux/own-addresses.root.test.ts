@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from "vitest";
-import { startBareBoard } from "../../../../test/support/platform/host/bare-board.ts";
+import { startBareBoard } from "#test/support/platform/host/bare-board.ts";
 import { findTarget, type TargetRules } from "./find-target.ts";
 
 const rules: TargetRules = {

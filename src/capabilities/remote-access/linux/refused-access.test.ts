@@ -3,11 +3,11 @@ import { spawn } from "node:child_process";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { finished } from "../../../../test/support/apiserver/streams/run-kubectl.ts";
-import { StreamFleet } from "../../../../test/support/apiserver/streams/stream-fleet.ts";
-import { StreamFleet as LinkedVoters } from "../../../../test/support/boards/stream-fleet.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { StreamRequest } from "../../../protocol/board-stream.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { StreamRequest } from "#protocol/board-stream.ts";
+import { finished } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
+import { StreamFleet as LinkedVoters } from "#test/support/boards/stream-fleet.ts";
 import { buildAccessPath } from "../contract/access-request.ts";
 import { VoterRoutes } from "./voter-routes.ts";
 

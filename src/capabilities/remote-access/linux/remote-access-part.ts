@@ -1,7 +1,7 @@
-import { streamServersList } from "../../../agent/agent-services.ts";
-import { defaultServiceCidr } from "../../../api/services/service-range.ts";
-import { Lazy } from "../../../lib/lazy.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
+import { streamServersList } from "#agent/agent-services.ts";
+import { defaultServiceCidr } from "#api/services/service-range.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { definePart } from "#platform/board/board-part.ts";
 
 export const remoteAccessPart = definePart({
   name: "remote-access",

@@ -3,11 +3,11 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
 import { resolve } from "node:path";
-import type { AdministratorFiles, CommandOutput } from "../../../cli/cli-actions.ts";
-import { hasErrorCode, UsageError } from "../../../lib/errors.ts";
-import { onAbort } from "../../../lib/on-abort.ts";
-import { kubeconfigUser } from "../../../platform/host/clients/administrator.ts";
-import { ownProgram } from "../../../platform/host/own-program.ts";
+import type { AdministratorFiles, CommandOutput } from "#cli/cli-actions.ts";
+import { hasErrorCode, UsageError } from "#lib/errors.ts";
+import { onAbort } from "#lib/on-abort.ts";
+import { kubeconfigUser } from "#platform/host/clients/administrator.ts";
+import { ownProgram } from "#platform/host/own-program.ts";
 import type { SshOutcome, SshRequest } from "../cli/access-actions.ts";
 import { watchProxy } from "./proxy-outcome.ts";
 

@@ -1,10 +1,10 @@
 /** Connects local clients to a board: ssh on the standard streams, or any program on a tunnel's port. */
 import { once } from "node:events";
 import type { Socket } from "node:net";
-import type { AdministratorFiles, CliContext } from "../../../cli/cli-actions.ts";
-import { joinHostAndPort } from "../../../lib/endpoint.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { LocalListeners } from "../../../platform/host/clients/local-listeners.ts";
+import type { AdministratorFiles, CliContext } from "#cli/cli-actions.ts";
+import { joinHostAndPort } from "#lib/endpoint.ts";
+import { messageOf } from "#lib/errors.ts";
+import { LocalListeners } from "#platform/host/clients/local-listeners.ts";
 import type { Forward, TunnelRequest } from "../cli/access-actions.ts";
 import { describeTarget } from "../contract/access-request.ts";
 import { checkDestination, connectToBoard } from "./connect-to-board.ts";

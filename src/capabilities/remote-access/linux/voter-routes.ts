@@ -1,13 +1,13 @@
 /** Opens routes to a board: WebSockets to a voter of the kubeconfig, which relays them. */
 import type { WebSocket } from "ws";
-import { ApiError } from "../../../api/api-error.ts";
-import { webSocketLink } from "../../../apiserver/streams/websocket/websocket-link.ts";
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
-import { findRespondingVoter } from "../../../platform/host/clients/answering-voter.ts";
-import { openVoterSocket } from "../../../platform/host/clients/voter-socket.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
+import { ApiError } from "#api/api-error.ts";
+import { webSocketLink } from "#apiserver/streams/websocket/websocket-link.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
+import { UsageError } from "#lib/errors.ts";
+import { administratorTransport } from "#platform/host/clients/administrator.ts";
+import { findRespondingVoter } from "#platform/host/clients/answering-voter.ts";
+import { openVoterSocket } from "#platform/host/clients/voter-socket.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
 import type { Route } from "../contract/resumable-connection.ts";
 
 const openMsMax = 20_000;

@@ -1,10 +1,10 @@
 /** Adds rollouts to the agent. The code is loaded only if the board has a pod in a rollout, or has saved one. */
 
-import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import { timeZoneAnnotation } from "../../../api/board-labels.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { nextVersionAnnotation } from "../../../api/pod-references.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import { timeZoneAnnotation } from "#api/board-labels.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { nextVersionAnnotation } from "#api/pod-references.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { mayStopCondition, stopRequestAnnotation } from "../contract/busy/annotations.ts";
 import { nextVersionCondition } from "../contract/next-version.ts";
 import { trialAnnotation } from "../contract/trial.ts";

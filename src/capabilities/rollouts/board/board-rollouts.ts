@@ -1,7 +1,7 @@
 /** The board's side of rollouts. Loaded when the board first has a pod with a rollout annotation. */
 
-import type { ExtensionHost } from "../../../agent/extension.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { StopRequests } from "./busy/stop-requests.ts";
 import { LocalRollback } from "./going-back.ts";
 import { type LocalTime, NextVersions } from "./next-versions.ts";

@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { label } from "#agent/pod/observed-pod.ts";
+import { apiObject } from "#protocol/board-link.ts";
 import {
   announcement,
   type RolloutBench,
   rolloutBench,
   type SensorOptions,
   sensorPod,
-} from "../../../../test/support/capabilities/rollouts/board/rollout-bench.ts";
-import { makeService } from "../../../../test/support/client/objects.ts";
-import { label } from "../../../agent/pod/observed-pod.ts";
-import { apiObject } from "../../../protocol/board-link.ts";
+} from "#test/support/capabilities/rollouts/board/rollout-bench.ts";
+import { makeService } from "#test/support/client/objects.ts";
 import { findCrashedContainer } from "../contract/trial.ts";
 import { clearedMs, linkAwayAgainMs, linkAwayMs, unwantedMs } from "./plan.ts";
 

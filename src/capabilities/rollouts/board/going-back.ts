@@ -1,20 +1,20 @@
 /** Local rollback: saves each DaemonSet's last good pod, and runs it as a fallback ("stand-in") when needed. */
 
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import { isEngineAway } from "../../../agent/engine/engine-away.ts";
-import type { ExtensionHost } from "../../../agent/extension.ts";
-import type { Problem } from "../../../agent/pod/container-status.ts";
-import { type FetchState, ImagePrefetch } from "../../../agent/pod/image-prefetch.ts";
-import type { SliceView } from "../../../agent/slice/slice-view.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { PodStatus } from "../../../api/kinds/pod-status.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
-import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { isEngineAway } from "#agent/engine/engine-away.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import type { Problem } from "#agent/pod/container-status.ts";
+import { type FetchState, ImagePrefetch } from "#agent/pod/image-prefetch.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { readTrialSettings } from "../contract/trial.ts";
 import { addStandInPod, owningDaemonSetKey, withSavedConfiguration } from "./good-pod.ts";
 import { firstStanding, isOnTrial, livePods, planLocalRollback, type SetFacts, type Verdict } from "./plan.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { makePod } from "../../../../test/support/client/objects.ts";
-import { containerOrderAnnotation } from "../../../api/rules/container-order.ts";
+import { containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { stripPodForSaving } from "./good-pod.ts";
 
 it("saves no order to stop, because none would ever follow it", () => {

@@ -1,17 +1,17 @@
 /** A DaemonSet's saved last good pod, and the fallback pod ("stand-in") that the board makes from it. Pure. */
 
 import { z } from "zod";
-import type { BoardSlice } from "../../../agent/desired-state.ts";
-import { type SliceView, viewSlice } from "../../../agent/slice/slice-view.ts";
-import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { nextVersionAnnotation, referencesOf } from "../../../api/pod-references.ts";
-import { containerOrderAnnotation } from "../../../api/rules/container-order.ts";
-import { selectsPod } from "../../../api/rules/network-policy/pod-isolation.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import { apiObject, type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
+import type { BoardSlice } from "#agent/desired-state.ts";
+import { type SliceView, viewSlice } from "#agent/slice/slice-view.ts";
+import { type Pod, podSchema } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { nextVersionAnnotation, referencesOf } from "#api/pod-references.ts";
+import { containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { selectsPod } from "#api/rules/network-policy/pod-isolation.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { memoize } from "#lib/memoize.ts";
+import { apiObject, type SliceObject, sliceKey } from "#protocol/board-link.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { isStandIn } from "./stand-in-uid.ts";
 

@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { formatTime } from "#api/meta/time.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import {
   announcement,
   type RolloutBench,
   rolloutBench,
   sensorPod,
-} from "../../../../test/support/capabilities/rollouts/board/rollout-bench.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+} from "#test/support/capabilities/rollouts/board/rollout-bench.ts";
 import { nextVersionCondition, readNextVersionReadiness } from "../contract/next-version.ts";
 
 let bench: RolloutBench;

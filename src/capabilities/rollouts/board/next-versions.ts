@@ -1,17 +1,17 @@
 /** Prefetches the images of each pod's next version, and keeps to the time windows allowed for the rollout. */
 
-import type { ExtensionHost } from "../../../agent/extension.ts";
-import { ImagePrefetch } from "../../../agent/pod/image-prefetch.ts";
-import type { SliceView } from "../../../agent/slice/slice-view.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
-import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import { ImagePrefetch } from "#agent/pod/image-prefetch.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import {
   announcedPodPlaceholder,
   announcedVersion,
   type NextVersion,
-} from "../../images/contract/announced-version.ts";
+} from "#capabilities/images/contract/announced-version.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { msUntilWindowChange, type RolloutHours } from "../contract/hours.ts";
 import {
   type BoardTime,

@@ -1,14 +1,14 @@
 /** Decides when a board falls back to the last good pod of a DaemonSet by itself, and when that fallback ends. Pure. */
 
 import { z } from "zod";
-import type { Container } from "../../../api/kinds/container.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { containersOf, isPodActive } from "../../../api/kinds/pod-state.ts";
-import type { PodStatus } from "../../../api/kinds/pod-status.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
-import { announcedVersion } from "../../images/contract/announced-version.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf, isPodActive } from "#api/kinds/pod-state.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
 import {
   crashesMax,
   findCrashedContainer,

@@ -1,12 +1,12 @@
 /** Tracks pods of DaemonSets with automatic rollback: when they started, and with which values they became Ready. */
 
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { BoardSlice } from "../../../agent/desired-state.ts";
-import { label, observePod } from "../../../agent/pod/observed-pod.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { PodStatus } from "../../../api/kinds/pod-status.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import type { BoardSlice } from "#agent/desired-state.ts";
+import { label, observePod } from "#agent/pod/observed-pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { podStampAnnotation } from "../contract/values/stamped-copies.ts";
 import { type GoodPod, networkPolicyObjects, objectsReferencedByPod, stripPodForSaving } from "./good-pod.ts";
 import type { PodHistory } from "./plan.ts";

@@ -1,8 +1,8 @@
 /** The last good pods of DaemonSets and the board's decisions about them, in memory and on the board's disk. */
 
-import type { SavedStore } from "../../../agent/ports/slice-store.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
+import type { SavedStore } from "#agent/ports/slice-store.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
 import { type GoodPod, goodPodDigest, goodPodSchema } from "./good-pod.ts";
 import { firstStanding, type Standing, standingSchema } from "./plan.ts";
 

@@ -1,19 +1,19 @@
 /** Shows the pods whose containers say "not now", and overrides them with `--even-if-busy`. */
 
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { readRevisions } from "../../../api/requests/read-revisions.ts";
-import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
-import type { WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import { type BoardChoice, chooseBoards, compareBoardNames, hasBoardChoice } from "../../../cli/board-choice.ts";
-import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { inParallel } from "../../../lib/in-parallel.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { readRevisions } from "#api/requests/read-revisions.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { type BoardChoice, chooseBoards, compareBoardNames, hasBoardChoice } from "#cli/board-choice.ts";
+import { formatObjectName, type ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { parseTarget, type Target } from "#cli/objects/targets.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { evenIfBusyAnnotation, hasStopQuestion } from "../contract/busy/annotations.ts";
 import { explainBusyPod, stopRequest } from "../contract/busy/stop-request.ts";
 import { readSelectedPods } from "../contract/history/read-history.ts";

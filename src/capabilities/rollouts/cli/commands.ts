@@ -7,15 +7,15 @@ import {
   evenIfBusyOption,
   type OverrideFlags,
   requireOverrideForBoards,
-} from "../../../cli/board-choice.ts";
-import type { CommandSet } from "../../../cli/command-set.ts";
-import { type ApplicationCommands, parseApplications, yesOption } from "../../../cli/objects/application-words.ts";
-import type { KindCommands } from "../../../cli/objects/kind-commands.ts";
-import { type Flags, namespacedCommand, type Open, sessionOpener } from "../../../cli/objects/object-options.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { optionalDuration, parseWholeNumber } from "../../../cli/objects/object-values.ts";
-import { withNamespaceFallback } from "../../../cli/objects/with-share.ts";
-import { UsageError } from "../../../lib/errors.ts";
+} from "#cli/board-choice.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import { type ApplicationCommands, parseApplications, yesOption } from "#cli/objects/application-words.ts";
+import type { KindCommands } from "#cli/objects/kind-commands.ts";
+import { type Flags, namespacedCommand, type Open, sessionOpener } from "#cli/objects/object-options.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { optionalDuration, parseWholeNumber } from "#cli/objects/object-values.ts";
+import { withNamespaceFallback } from "#cli/objects/with-share.ts";
+import { UsageError } from "#lib/errors.ts";
 import { overrideBusyPods } from "./busy-pods.ts";
 import { pinBoards, readNamedWorkload, unpinBoards } from "./pin-commands.ts";
 import { type HistoryFlags, showHistoryOfWorkloads, showRolloutHistory } from "./rollout-history.ts";

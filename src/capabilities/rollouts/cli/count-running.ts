@@ -1,14 +1,14 @@
 /** Counts the versions that a workload's pods run, as its topic does. */
-import { resourceOfKind } from "../../../api/api-path.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { readRevisions } from "../../../api/requests/read-revisions.ts";
-import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
-import { listContainers } from "../../../api/rules/template-containers.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { describeVersions, isUniform } from "../../../protocol/telemetry/describe-versions.ts";
-import { countVersions, findPodVersion } from "../../../protocol/telemetry/running-versions.ts";
+import { resourceOfKind } from "#api/api-path.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { readRevisions } from "#api/requests/read-revisions.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { listContainers } from "#api/rules/template-containers.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { describeVersions, isUniform } from "#protocol/telemetry/describe-versions.ts";
+import { countVersions, findPodVersion } from "#protocol/telemetry/running-versions.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
 import type { PodProgress } from "./rollout-objects.ts";
 

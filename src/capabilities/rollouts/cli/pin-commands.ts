@@ -1,14 +1,14 @@
 /** `bramble rollout pin` and `unpin`. */
-import { formatPlainName, readObject } from "../../../api/requests/plain-objects.ts";
-import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
-import type { WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
-import { type BoardChoice, chooseBoards, compareBoardNames, formatChosenBoards } from "../../../cli/board-choice.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { parseTarget } from "../../../cli/objects/targets.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { formatPlainName, readObject } from "#api/requests/plain-objects.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
+import { type BoardChoice, chooseBoards, compareBoardNames, formatChosenBoards } from "#cli/board-choice.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { parseTarget } from "#cli/objects/targets.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { UsageError } from "#lib/errors.ts";
 import {
   chooseRevisions,
   describeMissingRevision,

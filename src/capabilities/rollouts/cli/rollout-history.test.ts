@@ -1,9 +1,9 @@
 import { afterEach, expect, it } from "vitest";
-import { administrator } from "../../../../test/support/apiserver/test-api.ts";
-import { RolloutFleet, web } from "../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import { controllerRevisionResource } from "../../../api/kinds/apps/controller-revision.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { RolloutFleet, web } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import type { HistoryEntry } from "../contract/history/revision-history.ts";
 
 let fleet: RolloutFleet;

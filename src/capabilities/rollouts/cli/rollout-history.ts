@@ -1,14 +1,14 @@
 /** `bramble rollout history`: shows each revision's time, author, changes and fate. */
 
-import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
-import type { WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
-import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
-import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { parseTarget } from "../../../cli/objects/targets.ts";
-import { textTable } from "../../../cli/output.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
+import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
+import { formatObjectName, type ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { parseTarget } from "#cli/objects/targets.ts";
+import { textTable } from "#cli/output.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { type LoggedEntry, readHistory } from "../contract/history/read-history.ts";
 import type { HistoryEntry } from "../contract/history/revision-history.ts";
 import { versionOfRevision } from "../contract/pins/choose-revisions.ts";

@@ -1,11 +1,11 @@
 /** Describes a rollout's progress from the workload's status, in the words of `kubectl rollout status`. */
 
 import { z } from "zod";
-import { rolloutWaitMessage } from "../../../api/rules/daemon-set/boards-reached.ts";
-import { findSuccessorWait } from "../../../api/rules/successor-wait.ts";
-import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { rolloutWaitMessage } from "#api/rules/daemon-set/boards-reached.ts";
+import { findSuccessorWait } from "#api/rules/successor-wait.ts";
+import { hasEarlierRevision } from "#api/rules/workload-revisions.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { UsageError } from "#lib/errors.ts";
 
 const workloadSchema = z.object({
   metadata: z.looseObject({ generation: z.number().default(0) }),

@@ -1,9 +1,9 @@
 /** Formats the stages and boards for `bramble rollout status`. Pure. */
 
-import { parseTime } from "../../../api/meta/time.ts";
-import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
-import { textTable } from "../../../cli/output.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { textTable } from "#cli/output.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 import type { PodProgress, UnreadyPod } from "./rollout-objects.ts";

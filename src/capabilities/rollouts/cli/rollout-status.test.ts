@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { administrator } from "../../../../test/support/apiserver/test-api.ts";
-import { imageOf, RolloutFleet } from "../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { accountTransport } from "../../../apiserver/authorization/account-transport.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { accountTransport } from "#apiserver/authorization/account-transport.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { imageOf, RolloutFleet } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 let fleet: RolloutFleet;
 beforeEach(async () => {

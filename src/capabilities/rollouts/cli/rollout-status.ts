@@ -1,17 +1,17 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { readRevisions } from "../../../api/requests/read-revisions.ts";
-import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
-import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
-import { findKindCommands, type KindCommands } from "../../../cli/objects/kind-commands.ts";
-import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
-import { type PlainObject, parsePlainObject } from "../../../cli/objects/plain-object.ts";
-import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
-import { successBody } from "../../../client/reply.ts";
-import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { retry } from "../../../lib/poll.ts";
+import { ApiError } from "#api/api-error.ts";
+import { readRevisions } from "#api/requests/read-revisions.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { hasEarlierRevision } from "#api/rules/workload-revisions.ts";
+import { findKindCommands, type KindCommands } from "#cli/objects/kind-commands.ts";
+import { formatObjectName, type ObjectSession } from "#cli/objects/object-session.ts";
+import { type PlainObject, parsePlainObject } from "#cli/objects/plain-object.ts";
+import { parseTarget, type Target } from "#cli/objects/targets.ts";
+import { successBody } from "#client/reply.ts";
+import { FleetUnreachableError, messageOf, UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { retry } from "#lib/poll.ts";
 import { rollbackWarnings, valuesWarnings } from "../contract/annotations.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
 import { blamesRestoredVersion, findMainFailure } from "../contract/failure-text.ts";

@@ -1,12 +1,12 @@
 /** Says what the images of a workload's current version have cost each site's uplink. */
-import { nodeResource } from "../../../api/kinds/node.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { listContainers } from "../../../api/rules/template-containers.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { formatSiteCosts, sumReportedCosts } from "../../images/contract/image-costs.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { listContainers } from "#api/rules/template-containers.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { formatSiteCosts, sumReportedCosts } from "#capabilities/images/contract/image-costs.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { ApiClient } from "#client/api-client.ts";
 
 /** Empty if no site reports a cost, as in a fleet on one LAN, or if the user may not list Nodes. */
 export async function describeVersionCosts(

@@ -1,9 +1,9 @@
 /** A container without a probe counts as ready as soon as it starts, even if it crashes a moment later. */
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodActive } from "../../../api/kinds/pod-state.ts";
-import { parseTime } from "../../../api/meta/time.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { readSelectedPods } from "../contract/history/read-history.ts";
 
 const youngMs = 5_000;

@@ -1,5 +1,5 @@
 /** The workload annotations for staged rollouts: those that users set, and those that the fleet sets. */
-import { toOneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { restartAnnotation } from "./values/variant.ts";
 
 interface Annotated {

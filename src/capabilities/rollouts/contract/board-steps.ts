@@ -1,18 +1,18 @@
 /** How far a DaemonSet's rollout is on each board, for `bramble rollout status` and the dashboard. Pure. */
 
-import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
-import type { Event } from "../../../api/kinds/event.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { boardRestartsOf } from "../../../api/kinds/pod-disruption.ts";
-import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
-import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
-import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
-import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
-import { describeLastExit } from "../../../api/rules/pod-output.ts";
-import type { BoardStep } from "../../../protocol/telemetry/workload-telemetry.ts";
-import { announcedVersion } from "../../images/contract/announced-version.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Event } from "#api/kinds/event.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardRestartsOf } from "#api/kinds/pod-disruption.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { decidePlacement } from "#api/rules/daemon-set/placement.ts";
+import { templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { describeLastExit } from "#api/rules/pod-output.ts";
+import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
+import type { BoardStep } from "#protocol/telemetry/workload-telemetry.ts";
 import { explainBusyPod, hasPassedTurn } from "./busy/stop-request.ts";
 import { describeHindrance, type LeftBehind } from "./left-behind.ts";
 import { readNextVersionReadiness } from "./next-version.ts";

@@ -1,5 +1,5 @@
 /** Describes which version has failed, where and why. */
-import type { Pod } from "../../../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import type { RolloutFailure, RolloutStatus } from "./rollout-state.ts";
 
 /** Returns a text such as `revision 3 failed on shed: …`. `others` is the number of further failures. */

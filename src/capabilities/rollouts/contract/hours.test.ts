@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { isWithinHours, msUntilWindowChange } from "./hours.ts";
 
 const berlin = runtimeTimeZone("Europe/Berlin");

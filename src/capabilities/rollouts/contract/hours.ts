@@ -1,8 +1,8 @@
 /** Weekly time windows in which a rollout may download images or replace pods, such as `Mon-Fri 22:00-05:00`. */
 
-import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import { memoizeByText } from "../../../lib/memoize-by-text.ts";
+import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { memoize } from "#lib/memoize.ts";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
 
 export interface RolloutHours {
   readonly fetch?: readonly string[] | undefined;

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
-import { templateHash } from "../../../api/rules/daemon-set/template-hash.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
 import { hasReachedOtherBoards } from "./left-behind.ts";
 
 const labels = { app: "till" };

@@ -1,20 +1,20 @@
 /** The boards that a DaemonSet's rollout has gone past, each with its reason. Pure. */
 
 import type { z } from "zod";
-import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
-import type { RefusedBoard } from "../../../api/kinds/apps/daemon-set-boards.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodActive, isPodFinished, isPodReady } from "../../../api/kinds/pod-state.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
-import { define, definitionPrefix, requiredText, text } from "../../../api/meta/schema.ts";
-import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
-import { readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
-import { decidePlacement } from "../../../api/rules/daemon-set/placement.ts";
-import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
-import { isFailing } from "../../../api/rules/pod-health.ts";
-import { isOnOfflineBoard } from "../../../api/rules/unheard-boards.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { RefusedBoard } from "#api/kinds/apps/daemon-set-boards.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive, isPodFinished, isPodReady } from "#api/kinds/pod-state.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { define, definitionPrefix, requiredText, text } from "#api/meta/schema.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { decidePlacement } from "#api/rules/daemon-set/placement.ts";
+import { templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { isFailing } from "#api/rules/pod-health.ts";
+import { isOnOfflineBoard } from "#api/rules/unheard-boards.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { explainBusyPod, hasPassedTurn } from "./busy/stop-request.ts";
 import { type Readiness, readNextVersionReadiness } from "./next-version.ts";
 import { isNoticePod } from "./notice-pod.ts";

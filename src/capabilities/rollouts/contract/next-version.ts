@@ -3,12 +3,12 @@
  * fetches the images and answers with a pod condition. The leader deletes the pod only when the condition is true.
  */
 
-import { timeZoneAnnotation } from "../../../api/board-labels.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { announcedVersion } from "../../images/contract/announced-version.ts";
+import { timeZoneAnnotation } from "#api/board-labels.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
 import { isWithinHours, type RolloutHours } from "./hours.ts";
 
 /** A pod's condition: the board's answer to the announcement of a next version. */

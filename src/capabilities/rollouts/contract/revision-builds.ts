@@ -1,8 +1,8 @@
 /** The builds that a revision ran, so that an undo returns to them although their tags have moved. */
 import { z } from "zod";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import { digestSchema } from "../../../api/rules/images/image-build.ts";
-import { imageOrigins } from "../../../api/rules/images/image-name.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { digestSchema } from "#api/rules/images/image-build.ts";
+import { imageOrigins } from "#api/rules/images/image-name.ts";
 
 /** Set by the fleet on a revision that has passed its rollout: the ImagePins of its pods. */
 export const buildsAnnotation = "bramble.io/builds";

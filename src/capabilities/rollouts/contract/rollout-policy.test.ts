@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { causesText } from "../../../api/validation/cause.ts";
+import { causesText } from "#api/validation/cause.ts";
 import { rolloutPolicyResource as resource } from "./rollout-policy.ts";
 
 const policy = (spec: object) =>

@@ -1,4 +1,4 @@
-import { hashName } from "../../../lib/hash-name.ts";
+import { hashName } from "#lib/hash-name.ts";
 
 /** Returns a name such as `daemonset.web`. A name that would be too long is hashed. */
 export function rolloutStateName(kind: string, name: string): string {

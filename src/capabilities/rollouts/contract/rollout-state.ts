@@ -1,22 +1,12 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { labelSelectorSchema } from "../../../api/meta/label-selector.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import {
-  count,
-  define,
-  definitionPrefix,
-  flag,
-  int32,
-  int64,
-  requiredText,
-  text,
-  textList,
-} from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn, orNone } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { labelSelectorSchema } from "#api/meta/label-selector.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { count, define, definitionPrefix, flag, int32, int64, requiredText, text, textList } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn, orNone } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
 import { leftBehindSchema } from "./left-behind.ts";
 
 const prefix = definitionPrefix.bramble;

@@ -4,9 +4,9 @@
  */
 
 import { z } from "zod";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { boardRestartsOf } from "../../../api/kinds/pod-disruption.ts";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardRestartsOf } from "#api/kinds/pod-disruption.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 
 /**
  * Set on a DaemonSet's pod from its creation until its version is known to be good. Pods without it are good. The value

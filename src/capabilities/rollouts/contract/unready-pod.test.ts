@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { eventResource } from "../../../api/kinds/event.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { podSchema } from "#api/kinds/pod.ts";
 import { noticeGate } from "./notice-pod.ts";
 import { explainUnreadyPod } from "./unready-pod.ts";
 

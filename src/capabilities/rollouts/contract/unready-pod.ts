@@ -1,12 +1,12 @@
 /** Explains why a pod is not ready. Pure. */
 
-import type { Event } from "../../../api/kinds/event.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import type { ContainerStatus } from "../../../api/kinds/pod-status.ts";
-import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
-import { changedValuesAnnotation } from "../../../api/rules/changed-values.ts";
-import { describeLastExit, firstLine, publicStateMessage } from "../../../api/rules/pod-output.ts";
+import type { Event } from "#api/kinds/event.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { ContainerStatus } from "#api/kinds/pod-status.ts";
+import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
+import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
+import { describeLastExit, firstLine, publicStateMessage } from "#api/rules/pod-output.ts";
 import { withChangedValues } from "./failure-text.ts";
 import { isNoticePod } from "./notice-pod.ts";
 

@@ -1,8 +1,8 @@
 /** The buttons that pin boards and give them a value. Their forms are large, and are loaded when one is pressed. */
-import { buildPatchAction } from "../../../dashboard/link/change-workload.ts";
-import { GroupAction } from "../../../dashboard/parts/group-action.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+import { buildPatchAction } from "#dashboard/link/change-workload.ts";
+import { GroupAction } from "#dashboard/parts/group-action.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 
 const PinForm = onDemand(() => import("./pins/pin-form.tsx").then((code) => code.PinForm));
 const UnpinForm = onDemand(() => import("./pins/pin-form.tsx").then((code) => code.UnpinForm));

@@ -1,10 +1,10 @@
 /** Words a workload's history for the page. */
 
-import { apiPath } from "../../../api/api-path.ts";
-import { readObject } from "../../../api/requests/plain-objects.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
-import type { Tone } from "../../../dashboard/state/tone.ts";
+import { apiPath } from "#api/api-path.ts";
+import { readObject } from "#api/requests/plain-objects.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import type { Tone } from "#dashboard/state/tone.ts";
 import { type LoggedEntry, readHistory } from "../contract/history/read-history.ts";
 import type { Fate } from "../contract/history/revision-history.ts";
 

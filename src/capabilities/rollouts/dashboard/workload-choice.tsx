@@ -2,10 +2,10 @@
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { nameOnPage } from "../../../dashboard/parts/application-link.tsx";
-import { SelectField } from "../../../dashboard/parts/form/fields.tsx";
-import { sortByName } from "../../../dashboard/state/by-name.ts";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+import { nameOnPage } from "#dashboard/parts/application-link.tsx";
+import { SelectField } from "#dashboard/parts/form/fields.tsx";
+import { sortByName } from "#dashboard/state/by-name.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 
 interface WorkloadChoiceProps {
   readonly offered: readonly WorkloadState[];

@@ -1,13 +1,13 @@
 /** The revisions of a workload with their changes and fates, and a button to return to each. */
 
-import { apiPath } from "../../../api/api-path.ts";
-import { restoreRevision } from "../../../api/requests/restore-revision.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { ActionButton } from "../../../dashboard/parts/actions.tsx";
-import { Ago, Badge } from "../../../dashboard/parts/figures.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
-import { session } from "../../../dashboard/store.ts";
+import { apiPath } from "#api/api-path.ts";
+import { restoreRevision } from "#api/requests/restore-revision.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { ActionButton } from "#dashboard/parts/actions.tsx";
+import { Ago, Badge } from "#dashboard/parts/figures.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { session } from "#dashboard/store.ts";
 import { type HistoryRow, readHistoryRows } from "./history-rows.ts";
 
 export function WorkloadHistory({ workload }: { readonly workload: WorkloadState }) {

@@ -1,17 +1,17 @@
 /** The additions of this capability to the API server. */
 
-import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { nextVersionAnnotation } from "../../../api/pod-references.ts";
-import { isOfKind } from "../../../api/resource.ts";
-import { changedValuesAnnotation, restartingAnnotation } from "../../../api/rules/changed-values.ts";
-import { pinnedBoards } from "../../../api/rules/daemon-set/board-pins.ts";
-import { failureAnnotation, fateAnnotation } from "../../../api/rules/deployment/names.ts";
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/bootstrap/rules.ts";
-import { workedWithAnnotation } from "../../../controllers/daemon-set/board-pasts.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { nextVersionAnnotation } from "#api/pod-references.ts";
+import { isOfKind } from "#api/resource.ts";
+import { changedValuesAnnotation, restartingAnnotation } from "#api/rules/changed-values.ts";
+import { pinnedBoards } from "#api/rules/daemon-set/board-pins.ts";
+import { failureAnnotation, fateAnnotation } from "#api/rules/deployment/names.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule } from "#apiserver/authorization/bootstrap/rules.ts";
+import { workedWithAnnotation } from "#controllers/daemon-set/board-pasts.ts";
 import {
   invalidBooleanWarnings,
   needsRolloutState,

@@ -1,8 +1,8 @@
 /** Finds a workload's RolloutState in a cache. */
 
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { type ObjectCache, objectKey } from "../../../client/object-cache.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { type ObjectCache, objectKey } from "#client/object-cache.ts";
 import type { RolloutState } from "../contract/rollout-state.ts";
 import { rolloutStateName } from "../contract/rollout-state-name.ts";
 

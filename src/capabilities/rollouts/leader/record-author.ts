@@ -1,11 +1,11 @@
 /** Records who has changed a workload's template, in the same write, for the history of its revisions. */
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { changedByAnnotation } from "../../../api/rules/deployment/names.ts";
-import { revisionResource } from "../../../api/rules/workload-revisions.ts";
-import type { MutatingStep, ObjectAdmissionRequest } from "../../../apiserver/admission/admission.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { changedByAnnotation } from "#api/rules/deployment/names.ts";
+import { revisionResource } from "#api/rules/workload-revisions.ts";
+import type { MutatingStep, ObjectAdmissionRequest } from "#apiserver/admission/admission.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 /** Only a workload that already uses Bramble's annotations or labels gets the annotation. Others stay as in Kubernetes. */
 export const recordTemplateAuthor: MutatingStep = (_, request) => {

@@ -1,33 +1,33 @@
 /** Turns a rollout's limits into a gate for each kind of workload, so that its controller follows the stages and hours. */
 
-import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
-import type { Deployment } from "../../../api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../../api/kinds/apps/replica-set.ts";
-import type { StatefulSet } from "../../../api/kinds/apps/stateful-set.ts";
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
-import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { nextVersionAnnotation } from "../../../api/pod-references.ts";
-import { changedValuesAnnotation } from "../../../api/rules/changed-values.ts";
-import { boardOfPod } from "../../../api/rules/daemon-set/board-of-pod.ts";
-import { templateHash } from "../../../api/rules/daemon-set/template-hash.ts";
-import { podOwner } from "../../../api/rules/pod-owner.ts";
-import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { type Watch, watch } from "../../../client/define-controller.ts";
-import type { Informer } from "../../../client/informer.ts";
-import type { DeploymentGate, StrategyStep } from "../../../controllers/deployment/deployment-gate.ts";
-import { currentSizes, type Sizes, sum } from "../../../controllers/deployment/sizes.ts";
-import { templateVersion } from "../../../controllers/deployment/template-text.ts";
-import { indexByControllerUid } from "../../../controllers/indexes.ts";
-import { StatusWriter } from "../../../controllers/status-writer.ts";
-import type { SuccessorChecks } from "../../../controllers/successors.ts";
-import type { DaemonSetGate, ReplicaSetGate, StatefulSetGate, UpdateGates } from "../../../controllers/update-gates.ts";
-import { epochMs } from "../../../lib/dates.ts";
-import { imagePinResource } from "../../images/contract/image-pin.ts";
-import { loadedImageResource } from "../../images/contract/loaded-image.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { nextVersionAnnotation } from "#api/pod-references.ts";
+import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { imagePinResource } from "#capabilities/images/contract/image-pin.ts";
+import { loadedImageResource } from "#capabilities/images/contract/loaded-image.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { type Watch, watch } from "#client/define-controller.ts";
+import type { Informer } from "#client/informer.ts";
+import type { DeploymentGate, StrategyStep } from "#controllers/deployment/deployment-gate.ts";
+import { currentSizes, type Sizes, sum } from "#controllers/deployment/sizes.ts";
+import { templateVersion } from "#controllers/deployment/template-text.ts";
+import { indexByControllerUid } from "#controllers/indexes.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
+import type { SuccessorChecks } from "#controllers/successors.ts";
+import type { DaemonSetGate, ReplicaSetGate, StatefulSetGate, UpdateGates } from "#controllers/update-gates.ts";
+import { epochMs } from "#lib/dates.ts";
 import {
   approvedAnnotation,
   pausedAnnotation,

@@ -1,6 +1,6 @@
-import type { ControllerExtension, LeaderContext } from "../../../controllers/controller-extension.ts";
-import type { BoardStreams } from "../../../protocol/board-stream.ts";
-import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
+import type { ControllerExtension, LeaderContext } from "#controllers/controller-extension.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
 import type { FindTheft } from "../contract/values/stamped-copies.ts";
 import { BusyPods } from "./busy/busy-pods.ts";
 import { orphanedRequestsController } from "./busy/orphaned-requests.ts";

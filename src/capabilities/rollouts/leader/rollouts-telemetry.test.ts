@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from "vitest";
-import { RolloutFleet, web } from "../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { SharedInformers } from "../../../client/shared-informers.ts";
-import type { ExtensionContext, Follow } from "../../../telemetry/extension.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import type { ExtensionContext, Follow } from "#telemetry/extension.ts";
+import { RolloutFleet, web } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { rolloutsTelemetry } from "./rollouts-telemetry.ts";
 
 it("names the stages that have begun, and the stage of each of their boards", async () => {

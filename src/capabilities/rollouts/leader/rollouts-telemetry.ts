@@ -1,8 +1,8 @@
 /** Adds the stages and steps of a rollout to its workload's topic, and reports failed versions and waiting stages. */
 
-import { controllerOf } from "../../../api/meta/owner.ts";
-import type { TelemetryExtension } from "../../../telemetry/extension.ts";
-import { namespacedName } from "../../../telemetry/topics/topic-of.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
+import { namespacedName } from "#telemetry/topics/topic-of.ts";
 import { pausedAnnotation, readBooleanAnnotation, rollbackWarnings } from "../contract/annotations.ts";
 import { boardSteps, markLeftBehind } from "../contract/board-steps.ts";
 import { listLeftBehind } from "../contract/left-behind.ts";

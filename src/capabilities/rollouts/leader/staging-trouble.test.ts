@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { application } from "../../../../test/support/telemetry/sample-troubles.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { application } from "#test/support/telemetry/sample-troubles.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 import { findRolloutTrouble } from "./staging-trouble.ts";
 

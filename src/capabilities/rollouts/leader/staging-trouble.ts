@@ -1,8 +1,8 @@
 /** Reports failed versions, and staged rollouts that need a user's action. Pure. */
 
-import { isPodReady } from "../../../api/kinds/pod-state.ts";
-import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import { type Application, formatApplication, formatCommandTarget } from "../../../telemetry/verdicts/application.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
+import { type Application, formatApplication, formatCommandTarget } from "#telemetry/verdicts/application.ts";
 import { blamesRestoredVersion, describeFailure, findMainFailure } from "../contract/failure-text.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 

@@ -1,8 +1,8 @@
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import { agentExtensionList } from "../../../agent/agent-services.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
-import { boardTimeZones } from "../../../platform/host/board-time-zones.ts";
-import { ownTimeZone } from "../../../platform/host/own-time-zone.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { agentExtensionList } from "#agent/agent-services.ts";
+import { definePart } from "#platform/board/board-part.ts";
+import { boardTimeZones } from "#platform/host/board-time-zones.ts";
+import { ownTimeZone } from "#platform/host/own-time-zone.ts";
 import { rolloutsExtension } from "../board/agent-extension.ts";
 import { restartQuestionService } from "../contract/busy/restart-question.ts";
 

@@ -1,8 +1,8 @@
 /** Adds standbys to the agent. Their code is loaded only if the slice has an order. */
-import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { PodStatus } from "../../../api/kinds/pod-status.ts";
-import { Lazy } from "../../../lib/lazy.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { Lazy } from "#lib/lazy.ts";
 import type { PodSummary } from "../contract/board-summary.ts";
 import { standbyReportAnnotation } from "../contract/standby-report.ts";
 import type { BoardStandbys, StandbysOptions } from "./board-standbys.ts";

@@ -1,8 +1,8 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { buildOrder, buildWebPod, TestSite } from "../../../../test/support/capabilities/sites/board/test-site.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
+import { buildOrder, buildWebPod, TestSite } from "#test/support/capabilities/sites/board/test-site.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { hungSilenceMs, silenceMs } from "./decision/timing.ts";
 
 function waitForStandby(site: TestSite): Promise<void> {

@@ -1,6 +1,6 @@
 /** Halts the pods that must not run on this board, and tries again until the engine has ended them. */
-import type { ExtensionHost } from "../../../agent/extension.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import { messageOf } from "#lib/errors.ts";
 
 const retryMs = 1_000;
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { buildOrder } from "../../../../test/support/capabilities/sites/board/test-site.ts";
-import { makeNode } from "../../../../test/support/client/objects.ts";
+import { buildOrder } from "#test/support/capabilities/sites/board/test-site.ts";
+import { makeNode } from "#test/support/client/objects.ts";
 import { standbyOrderSchema } from "../contract/standby-order.ts";
 import { PodPlaces } from "./pod-places.ts";
 

@@ -1,8 +1,8 @@
 /** Turns the site's decisions into the pods that this board lays over the fleet's endpoints. */
-import type { NeighbourPod } from "../../../agent/services/neighbour-pod.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
-import { includesAddress, parsePrefix } from "../../../lib/ipv4.ts";
+import type { NeighbourPod } from "#agent/services/neighbour-pod.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { type Pod, podSchema } from "#api/kinds/pod.ts";
+import { includesAddress, parsePrefix } from "#lib/ipv4.ts";
 import type { StandbyOrder } from "../contract/standby-order.ts";
 import type { PodEndpoint } from "./decision/messages.ts";
 

@@ -1,11 +1,11 @@
 /** A pod for which this board is the standby. Keeps its images on the board, and its reports until the fleet adopts it. */
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import { EventRecorder } from "../../../agent/events/event-recorder.ts";
-import { ReportQueue } from "../../../agent/link/report-queue.ts";
-import { ImagePrefetch } from "../../../agent/pod/image-prefetch.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
-import type { ReportItem } from "../../../protocol/board-link.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { EventRecorder } from "#agent/events/event-recorder.ts";
+import { ReportQueue } from "#agent/link/report-queue.ts";
+import { ImagePrefetch } from "#agent/pod/image-prefetch.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import type { ReportItem } from "#protocol/board-link.ts";
 import type { StandbyReportEntry } from "../contract/standby-report.ts";
 
 export type StandbyProblem = NonNullable<StandbyReportEntry["problem"]>;

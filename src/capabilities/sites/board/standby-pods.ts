@@ -1,9 +1,9 @@
 /** The pods for which this board is the standby, and whether it could take each of them over. */
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { ExtensionHost } from "../../../agent/extension.ts";
-import type { SliceView } from "../../../agent/slice/slice-view.ts";
-import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
-import type { StandbyClaims } from "../../volumes/contract/standby-claims.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
+import { type Pod, podSchema } from "#api/kinds/pod.ts";
+import type { StandbyClaims } from "#capabilities/volumes/contract/standby-claims.ts";
 import { bindToStandby, type StandbyOrder } from "../contract/standby-order.ts";
 import { StandbyPod, type StandbyProblem } from "./standby-pod.ts";
 

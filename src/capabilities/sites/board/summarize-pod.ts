@@ -1,8 +1,8 @@
 /** Describes a pod of this board for `bramble status` on its site. Pure. */
-import { type Pod, podStatusText } from "../../../api/kinds/pod.ts";
-import { isPodReady } from "../../../api/kinds/pod-state.ts";
-import { podOwner } from "../../../api/rules/pod-owner.ts";
-import type { BoardService } from "../../../api/services/board-service.ts";
+import { type Pod, podStatusText } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import type { BoardService } from "#api/services/board-service.ts";
 import type { PodSummary } from "../contract/board-summary.ts";
 
 /** `pod` has its present status. `hostAddress` is this board's address on the LAN. */

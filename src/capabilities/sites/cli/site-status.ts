@@ -1,8 +1,8 @@
 /** The part of `bramble status` that shows a site's boards, applications and BoardJobs while no voter answers. */
-import { textTable } from "../../../cli/output.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { formatLocalTime } from "../../../lib/local-time.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { textTable } from "#cli/output.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { formatLocalTime } from "#lib/local-time.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { BoardAnswer, PodSummary } from "../contract/board-summary.ts";
 
 type PlacedPod = PodSummary & { readonly board: string };

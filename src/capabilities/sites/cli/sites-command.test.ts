@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import type { ApiTransport } from "../../../api/exchange.ts";
-import type { Overview } from "../../../protocol/telemetry/overview.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import type { Overview } from "#protocol/telemetry/overview.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 it("calls the applications of a site as pages do", async () => {
   const till = { namespace: "shop", resource: "daemonsets", name: "till" };

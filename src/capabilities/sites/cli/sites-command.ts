@@ -1,14 +1,14 @@
 /** `bramble sites`: shows each site, its boards, and what it could do without its uplink. */
-import { createWordLookup } from "../../../api/rules/applications/application-name.ts";
-import type { AdministratorFiles, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import type { CommandSet } from "../../../cli/command-set.ts";
-import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { successBody } from "../../../client/reply.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { type Overview, overviewPath, overviewSchema } from "../../../protocol/telemetry/overview.ts";
-import type { SiteApplication, SiteOverview } from "../../../protocol/telemetry/site-overview.ts";
+import { createWordLookup } from "#api/rules/applications/application-name.ts";
+import type { AdministratorFiles, CliContext, FleetConnection } from "#cli/cli-actions.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import { formatOption, type OutputFormat, textTable } from "#cli/output.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { successBody } from "#client/reply.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { type Overview, overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
+import type { SiteApplication, SiteOverview } from "#protocol/telemetry/site-overview.ts";
 import { describeAlertDelay, describeSiteAlone, describeSiteBoard, describeSiteState } from "../contract/site-words.ts";
 
 interface SitesFlags extends AdministratorFiles {

@@ -1,8 +1,8 @@
 /** The setting of how long a site may be away before that is a problem. */
 
-import type { Site } from "../../../api/board-sites.ts";
-import type { AnnotatedObject } from "../../../api/meta/json-annotation.ts";
-import { parseDurationMs } from "../../../lib/duration-text.ts";
+import type { Site } from "#api/board-sites.ts";
+import type { AnnotatedObject } from "#api/meta/json-annotation.ts";
+import { parseDurationMs } from "#lib/duration-text.ts";
 
 /** On Nodes: how long the board's site may be away without an alert, as in `2h`. The longest time of its boards counts. */
 export const alertDelayAnnotation = "bramble.io/site-alert-after";

@@ -1,6 +1,6 @@
 /** A board's answer to `bramble status` on another board of its site. No voter takes part. */
 import { z } from "zod";
-import { boardJobSummarySchema } from "../../../protocol/board-job-summary.ts";
+import { boardJobSummarySchema } from "#protocol/board-job-summary.ts";
 
 const podSummarySchema = z.object({
   namespace: z.string(),

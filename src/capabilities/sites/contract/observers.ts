@@ -1,10 +1,10 @@
 /** Boards that still have a link check whether a lost board of their site is alive. They are its observers. */
 import { z } from "zod";
-import type { Site } from "../../../api/board-sites.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
-import { meteredAnnotation } from "../../images/contract/image-settings.ts";
+import type { Site } from "#api/board-sites.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { defineBoardReport } from "#api/meta/json-annotation.ts";
+import { meteredAnnotation } from "#capabilities/images/contract/image-settings.ts";
 
 /** On Nodes, by the board: whether it still reaches the boards of its site that have lost their link to the voters. */
 export const observerReportAnnotation = "bramble.io/observer-report";

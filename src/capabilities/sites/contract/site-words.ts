@@ -1,6 +1,6 @@
 /** The wording of a site's overview, for the command line and the dashboard. */
-import { formatLocalTime } from "../../../lib/local-time.ts";
-import type { SiteOverview } from "../../../protocol/telemetry/site-overview.ts";
+import { formatLocalTime } from "#lib/local-time.ts";
+import type { SiteOverview } from "#protocol/telemetry/site-overview.ts";
 
 export function describeSiteState({ awaySince, boards }: SiteOverview, nowMs: number): string {
   if (awaySince !== undefined) return `away since ${formatLocalTime(awaySince, nowMs)}`;

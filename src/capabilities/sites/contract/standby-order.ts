@@ -1,8 +1,8 @@
 /** A Standby as the boards of its site get it in their slices. */
 import { z } from "zod";
-import { containerPortSchema } from "../../../api/kinds/container.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { stringMap } from "../../../api/meta/schema.ts";
+import { containerPortSchema } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { stringMap } from "#api/meta/schema.ts";
 import { standbySpecSchema } from "./standby.ts";
 
 /** Read the orders with `view.list(standbyOrderSchema, standbyOrderKind)`. */

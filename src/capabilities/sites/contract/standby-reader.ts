@@ -1,5 +1,5 @@
 /** Tells the planner of copies which board holds a pod, and which one is its standby. */
-import type { StandbyReader } from "../../volumes/contract/volume-additions.ts";
+import type { StandbyReader } from "#capabilities/volumes/contract/volume-additions.ts";
 import { type Standby, standbyResource } from "./standby.ts";
 
 export const standbyReader: StandbyReader<Standby> = {

@@ -1,6 +1,6 @@
 /** A board's report on the orders in which it is one of the deciders. */
 import { z } from "zod";
-import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
+import { defineBoardReport } from "#api/meta/json-annotation.ts";
 
 /** On a Node, written by its board: which board runs each pod that has a standby, and whether the standby is ready. */
 export const standbyReportAnnotation = "bramble.io/standby-report";

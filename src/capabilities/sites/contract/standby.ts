@@ -1,12 +1,12 @@
 /** The kind Standby: the leader's order that names the board which takes a pod over, and the boards that decide it. */
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { define, definitionPrefix, flag, int64Value, requiredText, text } from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn, orNone } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, definitionPrefix, flag, int64Value, requiredText, text } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn, orNone } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
 
 const prefix = definitionPrefix.bramble;
 

@@ -1,12 +1,12 @@
 /** Shows each site, its boards, and what it could do without its uplink. */
 
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { ApplicationLink } from "../../../dashboard/parts/application-link.tsx";
-import { Badge } from "../../../dashboard/parts/figures.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { overviewPath, overviewSchema } from "../../../protocol/telemetry/overview.ts";
-import type { SiteApplication, SiteOverview } from "../../../protocol/telemetry/site-overview.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { ApplicationLink } from "#dashboard/parts/application-link.tsx";
+import { Badge } from "#dashboard/parts/figures.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
+import type { SiteApplication, SiteOverview } from "#protocol/telemetry/site-overview.ts";
 import { describeAlertDelay, describeSiteAlone, describeSiteBoard, describeSiteState } from "../contract/site-words.ts";
 
 const refreshMs = 5_000;

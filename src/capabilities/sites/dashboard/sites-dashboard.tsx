@@ -1,9 +1,9 @@
-import { siteLabel } from "../../../api/board-labels.ts";
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import { Page } from "../../../dashboard/parts/page.tsx";
-import { boards } from "../../../dashboard/store.ts";
-import { boardListPath } from "../../../protocol/telemetry/board-list.ts";
+import { siteLabel } from "#api/board-labels.ts";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import { Page } from "#dashboard/parts/page.tsx";
+import { boards } from "#dashboard/store.ts";
+import { boardListPath } from "#protocol/telemetry/board-list.ts";
 
 const SiteCards = onDemand(() => import("./site-cards.tsx").then((code) => code.SiteCards));
 

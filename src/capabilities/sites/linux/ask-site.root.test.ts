@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from "vitest";
-import { startBareBoard } from "../../../../test/support/platform/host/bare-board.ts";
-import { bridgeName } from "../../../network/ports.ts";
+import { bridgeName } from "#network/ports.ts";
+import { startBareBoard } from "#test/support/platform/host/bare-board.ts";
 import { findMeshAddress } from "./ask-site.ts";
 
 it("finds the mesh address of a board without pods, whose bridge has no carrier", async () => {

@@ -1,12 +1,12 @@
 /** Asks the bramble of this board, and then the other boards of its site, for their summaries. */
 import { addAbortSignal } from "node:stream";
-import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { bridgeName } from "../../../network/ports.ts";
-import { connectToBoard, type MeshBoard, type MeshCaller } from "../../../platform/board/mesh-tls.ts";
-import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
-import { createLinkCommands } from "../../../platform/host/network/link-commands.ts";
-import { type RunCommand, runCommand } from "../../../platform/host/run-command.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { bridgeName } from "#network/ports.ts";
+import { connectToBoard, type MeshBoard, type MeshCaller } from "#platform/board/mesh-tls.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { createLinkCommands } from "#platform/host/network/link-commands.ts";
+import { type RunCommand, runCommand } from "#platform/host/run-command.ts";
 import { type BoardAnswer, boardSummarySchema } from "../contract/board-summary.ts";
 import { summaryPort } from "../contract/summary-port.ts";
 

@@ -1,7 +1,7 @@
 /** Starts the check of lost neighbours when the board's slice first asks for it. */
-import { Lazy } from "../../../lib/lazy.ts";
-import { unreachableFeed } from "../../../network/network-services.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { unreachableFeed } from "#network/network-services.ts";
+import { definePart } from "#platform/board/board-part.ts";
 import type { lostBoardKind } from "../contract/observers.ts";
 
 /** Repeated here, so that a board loads the contract only when it needs it. */

@@ -1,13 +1,13 @@
 /** Answers one connection of `bramble status`: a board of the same site gets this board's summary as JSON. */
 import type { Socket } from "node:net";
-import type { BoardContext } from "../../../agent/board-context.ts";
-import { mapBoardsToSites } from "../../../api/board-sites.ts";
-import { nodeSchema } from "../../../api/kinds/node.ts";
-import type { BoardService } from "../../../api/services/board-service.ts";
-import { gatewayOf } from "../../../network/render/links.ts";
-import type { BoardCredentials } from "../../../platform/board/board-credentials.ts";
-import { createBoardServer } from "../../../platform/board/mesh-tls.ts";
-import type { BoardJobSummary } from "../../../protocol/board-job-summary.ts";
+import type { BoardContext } from "#agent/board-context.ts";
+import { mapBoardsToSites } from "#api/board-sites.ts";
+import { nodeSchema } from "#api/kinds/node.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { gatewayOf } from "#network/render/links.ts";
+import type { BoardCredentials } from "#platform/board/board-credentials.ts";
+import { createBoardServer } from "#platform/board/mesh-tls.ts";
+import type { BoardJobSummary } from "#protocol/board-job-summary.ts";
 import type { SitesExtension } from "../board/agent-extension.ts";
 import { summarizePod } from "../board/summarize-pod.ts";
 import type { BoardSummary } from "../contract/board-summary.ts";

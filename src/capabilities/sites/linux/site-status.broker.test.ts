@@ -1,10 +1,10 @@
 import { afterEach, expect, it } from "vitest";
-import { agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { podObject } from "../../../../test/support/agent/test-board.ts";
-import { brambleCommand } from "../../../../test/support/cli/bramble-command.ts";
-import { TestFleet } from "../../../../test/support/platform/mqtt/test-fleet.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import type { RunningPart } from "../../../platform/board/board-part.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { RunningPart } from "#platform/board/board-part.ts";
+import { agentBench } from "#test/support/agent/agent-bench.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
+import { TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 import { sitesExtension } from "../board/agent-extension.ts";
 import { askBoards } from "./ask-site.ts";
 import { startSummaryPort } from "./summary-port.ts";

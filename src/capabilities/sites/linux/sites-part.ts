@@ -1,8 +1,8 @@
 /** The board's part in its site: pods with standbys, and its answer to `bramble status` on the other boards. */
-import { agentExtensionList, jobSummariesFeed } from "../../../agent/agent-services.ts";
-import { optional } from "../../../lib/parts/part-service.ts";
-import { definePart, type RunningPart } from "../../../platform/board/board-part.ts";
-import { standbyClaimsService } from "../../volumes/contract/standby-claims.ts";
+import { agentExtensionList, jobSummariesFeed } from "#agent/agent-services.ts";
+import { standbyClaimsService } from "#capabilities/volumes/contract/standby-claims.ts";
+import { optional } from "#lib/parts/part-service.ts";
+import { definePart, type RunningPart } from "#platform/board/board-part.ts";
 import { sitesExtension } from "../board/agent-extension.ts";
 import { startSummaryPort } from "./summary-port.ts";
 

@@ -1,11 +1,11 @@
 /** Tells the fleet whether the lost boards of this site still answer. */
 
-import type { Latest } from "../../../lib/feed.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { PartLoop } from "../../../lib/parts/part-loop.ts";
-import { gatewayOf } from "../../../network/render/links.ts";
-import type { BoardPartContext } from "../../../platform/board/board-part.ts";
-import { isReachable } from "../../../platform/host/network/is-reachable.ts";
+import type { Latest } from "#lib/feed.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { PartLoop } from "#lib/parts/part-loop.ts";
+import { gatewayOf } from "#network/render/links.ts";
+import type { BoardPartContext } from "#platform/board/board-part.ts";
+import { isReachable } from "#platform/host/network/is-reachable.ts";
 import {
   type LostBoard,
   lostBoardKind,

@@ -1,5 +1,5 @@
 /** Makes `bramble status` show the board's site while the fleet does not answer. */
-import type { CommandSet } from "../../../cli/command-set.ts";
+import type { CommandSet } from "#cli/command-set.ts";
 import { formatSiteStatus } from "../cli/site-status.ts";
 import type { BoardAnswer } from "../contract/board-summary.ts";
 

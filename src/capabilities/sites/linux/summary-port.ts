@@ -1,11 +1,11 @@
 /** Listens for `bramble status` of the site's boards. Until one asks, this costs only the listening socket. */
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
-import type { BoardContext } from "../../../agent/board-context.ts";
-import { hasErrorCode } from "../../../lib/errors.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { gatewayOf } from "../../../network/render/links.ts";
-import { type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
+import type { BoardContext } from "#agent/board-context.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { gatewayOf } from "#network/render/links.ts";
+import { type RunningPart, startLoop } from "#platform/board/board-part.ts";
 import { summaryPort } from "../contract/summary-port.ts";
 import type { SummarySources } from "./send-summary.ts";
 

@@ -1,9 +1,9 @@
 /** Warns that a ManifestSource will undo a change that a command makes to its project. */
-import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { ignoreForbidden } from "../../compose/contract/apply/live-objects.ts";
+import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import { ignoreForbidden } from "#capabilities/compose/contract/apply/live-objects.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { ApiClient } from "#client/api-client.ts";
 import { manifestSourceResource } from "../contract/manifest-source.ts";
 
 export async function warnOfSource({ api, io }: ObjectSession, changed: readonly PlainObject[]): Promise<void> {

@@ -1,9 +1,9 @@
 /** The spec of a ManifestSource. Its texts become arguments of `git`, so only plain addresses and names are valid. */
 import { z } from "zod";
-import { define, definitionPrefix, flag, int32Value, requiredText, text } from "../../../api/meta/schema.ts";
-import { type Cause, forbidden, invalid, required } from "../../../api/validation/cause.ts";
-import { validateEach, validateText } from "../../../api/validation/checks.ts";
-import { dnsSubdomain, innerPath, type TextRule } from "../../../api/validation/names.ts";
+import { define, definitionPrefix, flag, int32Value, requiredText, text } from "#api/meta/schema.ts";
+import { type Cause, forbidden, invalid, required } from "#api/validation/cause.ts";
+import { validateEach, validateText } from "#api/validation/checks.ts";
+import { dnsSubdomain, innerPath, type TextRule } from "#api/validation/names.ts";
 
 const prefix = definitionPrefix.bramble;
 

@@ -1,14 +1,14 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { conditionSchema, findCondition } from "../../../api/meta/condition.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { define, definitionPrefix, flag, mapList, requiredText, text } from "../../../api/meta/schema.ts";
-import { time } from "../../../api/meta/time.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { shortRevision } from "../../../api/rules/manifests/short-revision.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { conditionSchema, findCondition } from "#api/meta/condition.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, definitionPrefix, flag, mapList, requiredText, text } from "#api/meta/schema.ts";
+import { time } from "#api/meta/time.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { shortRevision } from "#api/rules/manifests/short-revision.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
 import { formatSourceLocation, manifestSourceSpecSchema, validateSourceSpec } from "./manifest-source-spec.ts";
 
 const prefix = definitionPrefix.bramble;

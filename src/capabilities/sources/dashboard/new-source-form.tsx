@@ -1,14 +1,14 @@
 /** Adds a repository, together with its credentials and a ServiceAccount with the chosen rights. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { apiPath } from "../../../api/api-path.ts";
-import type { Action, KubeApi } from "../../../dashboard/link/kube-api.ts";
-import type { PlannedChange } from "../../../dashboard/link/planned-change.ts";
-import { useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
-import { NamespaceField, SelectField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import { useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import { seenNamespaces } from "../../../dashboard/store.ts";
+import { ApiError } from "#api/api-error.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { Action, KubeApi } from "#dashboard/link/kube-api.ts";
+import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { NamespaceField, SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
+import { useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { seenNamespaces } from "#dashboard/store.ts";
 import { emptyRepository, type NewSourceInput, planNewSource, suggestSourceName } from "./plan-source.ts";
 import { RepositoryFields } from "./repository-fields.tsx";
 

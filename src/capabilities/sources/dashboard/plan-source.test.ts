@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { base64OfText } from "../../../api/meta/base64.ts";
+import { base64OfText } from "#api/meta/base64.ts";
 import { emptyRepository, type NewSourceInput, planNewSource, planSourceChange } from "./plan-source.ts";
 
 const privateKey = "-----BEGIN OPENSSH PRIVATE KEY-----\nabc\n-----END OPENSSH PRIVATE KEY-----";

@@ -1,11 +1,11 @@
 /** Turns the input of the forms for a repository into changes of objects. Pure. Wrong input throws `UsageError`. */
 
-import { base64OfText } from "../../../api/meta/base64.ts";
-import type { ChangeTarget } from "../../../api/requests/object-change.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { applyMergePatch } from "../../../api-machinery/patch/merge-patch.ts";
-import type { PlannedChange } from "../../../dashboard/link/planned-change.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { base64OfText } from "#api/meta/base64.ts";
+import type { ChangeTarget } from "#api/requests/object-change.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { applyMergePatch } from "#api-machinery/patch/merge-patch.ts";
+import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import { UsageError } from "#lib/errors.ts";
 import { companionLabel, nameCompanions } from "../contract/companions.ts";
 import { type Source, sourceType } from "./source-requests.ts";
 

@@ -1,12 +1,12 @@
 /** Plans the change and the removal of a source, which depend on the objects around it. Throws `UsageError`. */
 
 import { z } from "zod";
-import { apiPath, pathOfObject } from "../../../api/api-path.ts";
-import type { ChangeTarget } from "../../../api/requests/object-change.ts";
-import { readObject } from "../../../api/requests/plain-objects.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import type { PlannedChange } from "../../../dashboard/link/planned-change.ts";
+import { apiPath, pathOfObject } from "#api/api-path.ts";
+import type { ChangeTarget } from "#api/requests/object-change.ts";
+import { readObject } from "#api/requests/plain-objects.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import type { PlannedChange } from "#dashboard/link/planned-change.ts";
 import { isCompanion, nameCompanions } from "../contract/companions.ts";
 import { listRequiredRights } from "../contract/required-rights.ts";
 import { planSourceChange, type RepositoryInput } from "./plan-source.ts";

@@ -1,6 +1,6 @@
 /** The fields for a repository's address and credentials. The address decides which credentials are asked for. */
-import { TextField } from "../../../dashboard/parts/form/fields.tsx";
-import type { Draft } from "../../../dashboard/parts/form/use-draft.ts";
+import { TextField } from "#dashboard/parts/form/fields.tsx";
+import type { Draft } from "#dashboard/parts/form/use-draft.ts";
 import { isSshAddress, type RepositoryInput } from "./plan-source.ts";
 
 export interface RepositoryFieldsProps {

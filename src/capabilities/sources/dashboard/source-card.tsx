@@ -1,16 +1,16 @@
 /** One ManifestSource: its repository, commit and state, its objects, and its actions. */
 import { useSignal } from "@preact/signals";
-import { shortRevision } from "../../../api/rules/manifests/short-revision.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { Ago, Badge } from "../../../dashboard/parts/figures.tsx";
-import { Facts } from "../../../dashboard/parts/page.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { startSentence } from "../../../dashboard/state/format-values.ts";
-import type { Tone } from "../../../dashboard/state/tone.ts";
-import { session } from "../../../dashboard/store.ts";
-import { ObjectEvents } from "../../../dashboard/views/event-list.tsx";
+import { shortRevision } from "#api/rules/manifests/short-revision.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { Ago, Badge } from "#dashboard/parts/figures.tsx";
+import { Facts } from "#dashboard/parts/page.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { startSentence } from "#dashboard/state/format-values.ts";
+import type { Tone } from "#dashboard/state/tone.ts";
+import { session } from "#dashboard/store.ts";
+import { ObjectEvents } from "#dashboard/views/event-list.tsx";
 import { acceptAnnotation } from "../contract/annotations.ts";
 import { ChangeSourceForm, RemoveSourceForm } from "./source-forms.tsx";
 import { SourceObjects } from "./source-objects.tsx";

@@ -1,8 +1,8 @@
 /** The forms that change and remove an existing source. */
-import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
-import { useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { formatCount } from "../../../dashboard/state/format-values.ts";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { hrefOf } from "#dashboard/routes.ts";
+import { formatCount } from "#dashboard/state/format-values.ts";
 import { emptyRepository } from "./plan-source.ts";
 import { planChange, planRemoval } from "./plan-stored-source.ts";
 import { RepositoryFields } from "./repository-fields.tsx";

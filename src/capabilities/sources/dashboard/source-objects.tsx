@@ -1,6 +1,6 @@
 /** The objects that a source has applied, each with its file. */
-import { hrefOf, type Route } from "../../../dashboard/routes.ts";
-import { formatCount } from "../../../dashboard/state/format-values.ts";
+import { hrefOf, type Route } from "#dashboard/routes.ts";
+import { formatCount } from "#dashboard/state/format-values.ts";
 import type { Source } from "./source-requests.ts";
 
 type AppliedObject = Source["status"]["objects"][number];

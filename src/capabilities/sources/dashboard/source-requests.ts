@@ -1,11 +1,11 @@
 /** Reads and steers ManifestSources through the API. Each request throws `ApiError`. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import { hasStatus, httpStatus } from "../../../api/send-request.ts";
-import type { Action, KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { listAll } from "../../../dashboard/link/list-objects.ts";
-import { pause } from "../../../dashboard/link/pause.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { apiPath } from "#api/api-path.ts";
+import { hasStatus, httpStatus } from "#api/send-request.ts";
+import type { Action, KubeApi } from "#dashboard/link/kube-api.ts";
+import { listAll } from "#dashboard/link/list-objects.ts";
+import { pause } from "#dashboard/link/pause.ts";
+import { UsageError } from "#lib/errors.ts";
 import { syncAnnotation } from "../contract/annotations.ts";
 import { listRequiredRights } from "../contract/required-rights.ts";
 

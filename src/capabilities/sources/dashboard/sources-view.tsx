@@ -1,12 +1,12 @@
 /** The page of all ManifestSources, and below it the page that adds one. */
 import { useSignal } from "@preact/signals";
-import { isAllowedSomewhere } from "../../../dashboard/link/is-allowed-somewhere.ts";
-import { DeployTabs } from "../../../dashboard/parts/deploy-tabs.tsx";
-import { Nothing, Page } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { sortByName } from "../../../dashboard/state/by-name.ts";
-import { seenNamespaces } from "../../../dashboard/store.ts";
+import { isAllowedSomewhere } from "#dashboard/link/is-allowed-somewhere.ts";
+import { DeployTabs } from "#dashboard/parts/deploy-tabs.tsx";
+import { Nothing, Page } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { sortByName } from "#dashboard/state/by-name.ts";
+import { seenNamespaces } from "#dashboard/store.ts";
 import { NewSourceForm } from "./new-source-form.tsx";
 import { SourceCard } from "./source-card.tsx";
 import { listSources } from "./source-requests.ts";

@@ -1,7 +1,7 @@
 /** The additions of this capability to the API server. */
-import { isOfKind } from "../../../api/resource.ts";
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
+import { isOfKind } from "#api/resource.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule, writeVerbs } from "#apiserver/authorization/bootstrap/rules.ts";
 import { syncAnnotation } from "../contract/annotations.ts";
 import { manifestSourceResource } from "../contract/manifest-source.ts";
 import { requireSourceRights } from "./require-source-rights.ts";

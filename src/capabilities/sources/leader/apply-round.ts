@@ -1,26 +1,22 @@
 /** Applies the objects of one revision, and prunes the removed ones. A refused object does not block the others. */
-import { ApiError } from "../../../api/api-error.ts";
-import { findNeededValues } from "../../../api/requests/find-needed-values.ts";
-import {
-  describeInstruction,
-  findInstruction,
-  listInstructions,
-} from "../../../api/rules/manifests/foreign-instructions.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
-import { applyOrderOf, planPrune, sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import { unservedKindError } from "../../../api/rules/manifests/unserved-kind.ts";
-import type { SendRequest } from "../../../api/send-request.ts";
-import { parseStatusCause } from "../../../api/validation/cause.ts";
-import { pathSegment } from "../../../api/validation/names.ts";
-import type { EventDetails } from "../../../client/event-recorder.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import { isConflict } from "../../../client/refusal.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { isFailedComposeJob } from "../../compose/contract/failed-services.ts";
-import { mayAwaitNetworkOwner, networkRequest } from "../../compose/contract/networks.ts";
-import { readProjectLabel } from "../../compose/contract/workload-data.ts";
+import { ApiError } from "#api/api-error.ts";
+import { findNeededValues } from "#api/requests/find-needed-values.ts";
+import { describeInstruction, findInstruction, listInstructions } from "#api/rules/manifests/foreign-instructions.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
+import { applyOrderOf, planPrune, sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import { unservedKindError } from "#api/rules/manifests/unserved-kind.ts";
+import type { SendRequest } from "#api/send-request.ts";
+import { parseStatusCause } from "#api/validation/cause.ts";
+import { pathSegment } from "#api/validation/names.ts";
+import { isFailedComposeJob } from "#capabilities/compose/contract/failed-services.ts";
+import { mayAwaitNetworkOwner, networkRequest } from "#capabilities/compose/contract/networks.ts";
+import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
+import type { EventDetails } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { isConflict } from "#client/refusal.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { AppliedObject, ManifestSource } from "../contract/manifest-source.ts";
 import { isOfHeldProject, planHeldObject } from "./hold-projects.ts";
 import { findImmutableFields, removeForReplacement } from "./immutable-change.ts";

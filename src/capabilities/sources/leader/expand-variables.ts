@@ -1,5 +1,5 @@
 /** Replaces the variables in one text, with the syntax of Flux. Pure. */
-import { UsageError } from "../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 /** `$$`, or `${…}` with at most one level of variables inside. */
 const referencePattern = /\$\$|\$\{((?:[^{}]|\{[^{}]*\})*)\}/g;

@@ -3,20 +3,20 @@
  * objects, and an upgrade must neither restart pods nor change their network. Pure.
  */
 
-import { projectNameFromKey } from "../../../api/rules/applications/application-ref.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { templateAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { appNameLabel } from "../../compose/contract/annotations.ts";
+import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { templateAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import { appNameLabel } from "#capabilities/compose/contract/annotations.ts";
 import {
   currentRules,
   listNewChanges,
   listOutdatedWorkloads,
   rulesAnnotation,
-} from "../../compose/contract/earlier-rules.ts";
-import { lifecycleAnnotation } from "../../compose/contract/lifecycle.ts";
-import { isSaltedWorkload } from "../../compose/contract/salt-content.ts";
-import { type DataWorkload, parseWorkloads, readProjectLabel } from "../../compose/contract/workload-data.ts";
+} from "#capabilities/compose/contract/earlier-rules.ts";
+import { lifecycleAnnotation } from "#capabilities/compose/contract/lifecycle.ts";
+import { isSaltedWorkload } from "#capabilities/compose/contract/salt-content.ts";
+import { type DataWorkload, parseWorkloads, readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import type { EarlierProject, ManifestSource } from "../contract/manifest-source.ts";
 import { formatAcceptCommand, type Holding, isAccepted, isWorkload, toApplyConfiguration } from "./plan.ts";
 import type { Snapshot, SourceProject } from "./ports.ts";

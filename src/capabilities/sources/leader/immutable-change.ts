@@ -1,11 +1,11 @@
 /** What a source does when the API refuses to change fields of an object that are fixed at its creation. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { findInstruction } from "../../../api/rules/manifests/foreign-instructions.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { isSpared } from "../../../api/rules/manifests/plan-prune.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toShellWord } from "../../../lib/quote-for-shell.ts";
+import { ApiError } from "#api/api-error.ts";
+import { findInstruction } from "#api/rules/manifests/foreign-instructions.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { isSpared } from "#api/rules/manifests/plan-prune.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toShellWord } from "#lib/quote-for-shell.ts";
 import type { Located, SourceObjects } from "./source-objects.ts";
 
 const immutablePattern = /is immutable|may not change|may not be changed|updates to .* are forbidden|cannot change/;

@@ -1,11 +1,11 @@
 /** Replaces Flux's variables in an object of a source, and keeps their values out of messages. Pure. */
-import { base64OfText } from "../../../api/meta/base64.ts";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { kubernetesKinds } from "../../../api/resources.ts";
-import { findInstruction } from "../../../api/rules/manifests/foreign-instructions.ts";
-import { type PlainObject, plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
-import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
-import { readProjectLabel } from "../../compose/contract/workload-data.ts";
+import { base64OfText } from "#api/meta/base64.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { kubernetesKinds } from "#api/resources.ts";
+import { findInstruction } from "#api/rules/manifests/foreign-instructions.ts";
+import { type PlainObject, plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
+import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
 import { VariableExpander } from "./expand-variables.ts";
 import type { SourceSecrets } from "./ports.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { ApiClient } from "../../../client/api-client.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { companionLabel } from "../contract/companions.ts";
 import { manifestSourceResource } from "../contract/manifest-source.ts";
 import { ownAccount } from "./own-account.ts";

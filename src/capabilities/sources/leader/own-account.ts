@@ -1,11 +1,11 @@
 /** Removes the account that was made for a source, and its rights, when the last source that uses it is deleted. */
 
-import { clusterRoleBindingResource } from "../../../api/kinds/rbac/cluster-role-binding.ts";
-import { roleBindingResource } from "../../../api/kinds/rbac/role-binding.ts";
-import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../api/resource.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
+import { clusterRoleBindingResource } from "#api/kinds/rbac/cluster-role-binding.ts";
+import { roleBindingResource } from "#api/kinds/rbac/role-binding.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import type { ApiClient } from "#client/api-client.ts";
 import { isCompanion, nameCompanions } from "../contract/companions.ts";
 import { type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
 

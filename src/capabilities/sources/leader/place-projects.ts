@@ -1,13 +1,13 @@
 /** Chooses the namespace of each Compose project of a source: one of its own, or the source's. Pure. */
 
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import {
   type DataWorkload,
   parseWorkloads,
   readMainService,
   readProjectLabel,
-} from "../../compose/contract/workload-data.ts";
+} from "#capabilities/compose/contract/workload-data.ts";
 import type { Snapshot, SourceProject } from "./ports.ts";
 
 export interface PlacementFacts {

@@ -1,15 +1,15 @@
 /** The decisions of a ManifestSource: whether a revision may be applied, what to do with each object, and the status. */
 
-import { base64OfText } from "../../../api/meta/base64.ts";
-import { withCondition } from "../../../api/meta/condition.ts";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { formatTime, parseTime } from "../../../api/meta/time.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { sourceAnnotation, templateAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import { shortRevision } from "../../../api/rules/manifests/short-revision.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { undoneAnnotation } from "../../rollouts/contract/annotations.ts";
+import { base64OfText } from "#api/meta/base64.ts";
+import { withCondition } from "#api/meta/condition.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { sourceAnnotation, templateAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import { shortRevision } from "#api/rules/manifests/short-revision.ts";
+import { undoneAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { acceptAnnotation, syncAnnotation } from "../contract/annotations.ts";
 import {
   type AppliedObject,

@@ -1,11 +1,11 @@
 /** The ports through which the ManifestSource controller uses the leader's board. */
 
-import type { ApiTransport } from "../../../api/exchange.ts";
-import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
-import type { ServiceNames } from "../../compose/contract/convert/conversion.ts";
-import type { RuleChange } from "../../compose/contract/earlier-rules.ts";
-import type { ProjectServices } from "../../compose/contract/name-services.ts";
-import type { ProjectObjects } from "../../compose/contract/separate-project.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
+import type { ServiceNames } from "#capabilities/compose/contract/convert/conversion.ts";
+import type { RuleChange } from "#capabilities/compose/contract/earlier-rules.ts";
+import type { ProjectServices } from "#capabilities/compose/contract/name-services.ts";
+import type { ProjectObjects } from "#capabilities/compose/contract/separate-project.ts";
 import type { GitManifests } from "../contract/manifest-source-spec.ts";
 
 export interface SourcePorts {

@@ -1,11 +1,11 @@
 /** Salts the hashes of a source's Compose projects. */
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
-import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { projectLabel } from "../../compose/contract/annotations.ts";
-import { findSalt, saltContent } from "../../compose/contract/salt-content.ts";
-import { readProjectLabel } from "../../compose/contract/workload-data.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
+import { projectLabel } from "#capabilities/compose/contract/annotations.ts";
+import { findSalt, saltContent } from "#capabilities/compose/contract/salt-content.ts";
+import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
+import type { ApiClient } from "#client/api-client.ts";
 
 export class ProjectSalts {
   readonly #client: ApiClient;

@@ -1,8 +1,8 @@
 /** Runs each ManifestSource once in its interval. The code that does the work is loaded with the first source. */
 
-import { type Controller, done, type Outcome } from "../../../client/controller.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { defineController, watch } from "../../../client/define-controller.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
 import { acceptAnnotation, syncAnnotation } from "../contract/annotations.ts";
 import { type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
 import { ownAccount } from "./own-account.ts";

@@ -1,10 +1,10 @@
 /** Admission of ManifestSources: their author needs every right that the leader will use for them. */
-import { ApiError } from "../../../api/api-error.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { isOfKind } from "../../../api/resource.ts";
-import { forKind } from "../../../apiserver/admission/admission.ts";
-import { hasRight } from "../../../apiserver/admission/has-right.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isOfKind } from "#api/resource.ts";
+import { forKind } from "#apiserver/admission/admission.ts";
+import { hasRight } from "#apiserver/admission/has-right.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { acceptAnnotation } from "../contract/annotations.ts";
 import { type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
 import { listRequiredRights } from "../contract/required-rights.ts";

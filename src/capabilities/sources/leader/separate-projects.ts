@@ -1,19 +1,19 @@
 /** Decides what a source applies of its Compose projects, which share one namespace. Pure. */
 
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
-import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import type { ServiceNames } from "../../compose/contract/convert/conversion.ts";
-import { findAbandonedData } from "../../compose/contract/left-data.ts";
-import { chooseServiceNames, listChosenNames } from "../../compose/contract/name-services.ts";
-import { describeNamesake } from "../../compose/contract/same-name.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
+import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import type { ServiceNames } from "#capabilities/compose/contract/convert/conversion.ts";
+import { findAbandonedData } from "#capabilities/compose/contract/left-data.ts";
+import { chooseServiceNames, listChosenNames } from "#capabilities/compose/contract/name-services.ts";
+import { describeNamesake } from "#capabilities/compose/contract/same-name.ts";
 import {
   findProjectConflict,
   type ProjectObjects,
   separateProject,
   withClaimNames,
-} from "../../compose/contract/separate-project.ts";
-import { type DataWorkload, parseWorkloads } from "../../compose/contract/workload-data.ts";
+} from "#capabilities/compose/contract/separate-project.ts";
+import { type DataWorkload, parseWorkloads } from "#capabilities/compose/contract/workload-data.ts";
 import { hasLeftProject } from "./place-projects.ts";
 import type { Snapshot, SourceProject } from "./ports.ts";
 

@@ -1,15 +1,15 @@
 /** Reads, applies and deletes single objects for a ManifestSource, with the rights of its ServiceAccount. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import type { ApiReply, ApiRequest, ApiTransport } from "../../../api/exchange.ts";
-import { applyObject } from "../../../api/requests/apply-object.ts";
-import { KindFinder } from "../../../api/requests/kind-finder.ts";
-import { deleteObject, findObject, mergePatch } from "../../../api/requests/plain-objects.ts";
-import { objectPath } from "../../../api/resource-path.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { sourceManager } from "../../../api/rules/manifests/plan-prune.ts";
-import { httpStatus, ignoreStatus, type SendRequest } from "../../../api/send-request.ts";
-import { successBody } from "../../../client/reply.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { ApiReply, ApiRequest, ApiTransport } from "#api/exchange.ts";
+import { applyObject } from "#api/requests/apply-object.ts";
+import { KindFinder } from "#api/requests/kind-finder.ts";
+import { deleteObject, findObject, mergePatch } from "#api/requests/plain-objects.ts";
+import { objectPath } from "#api/resource-path.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { sourceManager } from "#api/rules/manifests/plan-prune.ts";
+import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { successBody } from "#client/reply.ts";
 import type { AppliedObject } from "../contract/manifest-source.ts";
 import { isWorkload } from "./plan.ts";
 import { managersAfterTakeOver } from "./take-over.ts";

@@ -1,7 +1,7 @@
 /** Reads the Secrets that a source needs to turn its files into objects. Admission has checked its author's rights. */
-import type { Secret } from "../../../api/kinds/secret.ts";
-import { bytesOfBase64 } from "../../../api/meta/base64.ts";
-import { textOfBytes, UnreadableTextError } from "../../../lib/text-of-bytes.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { bytesOfBase64 } from "#api/meta/base64.ts";
+import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { ManifestSource } from "../contract/manifest-source.ts";
 import { SourceError, type SourceSecrets } from "./ports.ts";
 

@@ -1,8 +1,8 @@
 /** Reports ManifestSources whose manifests differ from what the fleet runs. */
 
-import { findCondition } from "../../../api/meta/condition.ts";
-import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 import {
   type ManifestSource,
   manifestSourceResource,

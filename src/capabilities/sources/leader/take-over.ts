@@ -2,11 +2,11 @@
  * Server-side apply removes only fields that the applier owns alone. So before a source applies a workload, it takes over
  * what people and the automatic rollback have written into the pod template. Otherwise the pods would run a mix. Pure.
  */
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
-import { sourceManager } from "../../../api/rules/manifests/plan-prune.ts";
-import { undoneAnnotation } from "../../rollouts/contract/annotations.ts";
-import { stampAnnotation } from "../../rollouts/contract/values/stamped-copies.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { sourceManager } from "#api/rules/manifests/plan-prune.ts";
+import { undoneAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { stampAnnotation } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
 
 type Managers = NonNullable<PlainObject["metadata"]["managedFields"]>;
 /** A `fieldsV1` tree of managed fields, whose leaves are empty objects. */

@@ -1,6 +1,6 @@
-import type { CommandSet } from "../../../cli/command-set.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../cli/objects/plain-object.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
 
 export const sourceCommands: CommandSet = {
   extend: () => ({

@@ -1,18 +1,18 @@
 /** Converts the Compose files of a source. It reads only the files that they name, and none outside the source. */
 
 import { posix } from "node:path";
-import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
-import type { FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
-import { isWithin } from "../../../lib/is-within.ts";
-import { tooDeepMessage } from "../../../lib/nesting.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { decodeLeniently } from "../../../lib/text-of-bytes.ts";
-import { toProjectKey } from "../../compose/contract/convert/conversion.ts";
-import { type Converted, convertProject } from "../../compose/contract/convert/convert-project.ts";
-import { composeFileNames, hasManifestKeys, isComposeFile } from "../../compose/contract/is-compose.ts";
-import { loadProject } from "../../compose/contract/load/load-project.ts";
-import { ComposeError, formatNote } from "../../compose/contract/notes.ts";
-import type { ProjectFiles } from "../../compose/contract/project-files.ts";
+import type { ManifestFile } from "#api-machinery/manifests/objects-of-file.ts";
+import type { FileDecrypter } from "#api-machinery/sops/file-decrypter.ts";
+import { toProjectKey } from "#capabilities/compose/contract/convert/conversion.ts";
+import { type Converted, convertProject } from "#capabilities/compose/contract/convert/convert-project.ts";
+import { composeFileNames, hasManifestKeys, isComposeFile } from "#capabilities/compose/contract/is-compose.ts";
+import { loadProject } from "#capabilities/compose/contract/load/load-project.ts";
+import { ComposeError, formatNote } from "#capabilities/compose/contract/notes.ts";
+import type { ProjectFiles } from "#capabilities/compose/contract/project-files.ts";
+import { isWithin } from "#lib/is-within.ts";
+import { tooDeepMessage } from "#lib/nesting.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { decodeLeniently } from "#lib/text-of-bytes.ts";
 import { type PassedOver, SourceError } from "../leader/ports.ts";
 import { foreignReason, resemblesManifestFile } from "./foreign-files.ts";
 import { checkFileSizes, type FileTree, limits, type Resolved, resolveInTree, tooLargeError } from "./manifest-tree.ts";

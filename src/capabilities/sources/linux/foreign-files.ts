@@ -1,13 +1,13 @@
 /** Distinguishes the YAML and JSON files of other tools from manifests, also from broken ones. */
 
 import { posix } from "node:path";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
-import { eachYamlDocument } from "../../../api-machinery/yaml/yaml-document.ts";
-import { yamlValue } from "../../../api-machinery/yaml/yaml-value.ts";
-import { isWholePlaceholder } from "../../../lib/placeholder-file.ts";
-import { decodeLeniently } from "../../../lib/text-of-bytes.ts";
-import { hasManifestKeys } from "../../compose/contract/is-compose.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import type { ManifestFile } from "#api-machinery/manifests/objects-of-file.ts";
+import { eachYamlDocument } from "#api-machinery/yaml/yaml-document.ts";
+import { yamlValue } from "#api-machinery/yaml/yaml-value.ts";
+import { hasManifestKeys } from "#capabilities/compose/contract/is-compose.ts";
+import { isWholePlaceholder } from "#lib/placeholder-file.ts";
+import { decodeLeniently } from "#lib/text-of-bytes.ts";
 
 export const foreignReason = "it is neither a manifest nor a Compose file";
 

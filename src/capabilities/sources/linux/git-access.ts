@@ -1,7 +1,7 @@
 /** Turns the Secret of a ManifestSource into the settings with which git reaches its repository. */
 import { join } from "node:path";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
-import { isolatedSsh } from "../../../platform/host/isolated-ssh.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
+import { isolatedSsh } from "#platform/host/isolated-ssh.ts";
 import { isHttps } from "../contract/manifest-source-spec.ts";
 import { type RepositoryRequest, SourceError } from "../leader/ports.ts";
 

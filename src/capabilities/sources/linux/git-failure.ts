@@ -1,6 +1,6 @@
 /** Explains why git could not reach a repository, and what to do. Never repeats the server's own text. */
 
-import { toOneLine } from "../../../lib/one-line.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { SourceError } from "../leader/ports.ts";
 
 const known: readonly (readonly [said: RegExp, reason: SourceError["reason"], words: string])[] = [

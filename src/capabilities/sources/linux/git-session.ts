@@ -6,10 +6,10 @@
 import { chmod, lchown, mkdir, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
 import { setImmediate as otherWork } from "node:timers/promises";
-import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { installProgram } from "../../../platform/host/install-program.ts";
-import { isInstalled } from "../../../platform/host/run-command.ts";
+import type { ManifestFile } from "#api-machinery/manifests/objects-of-file.ts";
+import { messageOf } from "#lib/errors.ts";
+import { installProgram } from "#platform/host/install-program.ts";
+import { isInstalled } from "#platform/host/run-command.ts";
 import { fullRefName, isHttps } from "../contract/manifest-source-spec.ts";
 import { type RepositoryRequest, SourceError } from "../leader/ports.ts";
 import { buildGitAccess, type GitAccess } from "./git-access.ts";

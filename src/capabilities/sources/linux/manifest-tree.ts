@@ -1,8 +1,8 @@
 /** Finds the manifests in a commit or a folder. Links are followed only within that tree. */
 
 import { posix } from "node:path";
-import { isManifestName } from "../../../api/rules/manifests/manifest-object.ts";
-import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
+import { isManifestName } from "#api/rules/manifests/manifest-object.ts";
+import type { ManifestFile } from "#api-machinery/manifests/objects-of-file.ts";
 import { SourceError } from "../leader/ports.ts";
 
 export type EntryType = "file" | "folder" | "link" | "submodule" | "other";

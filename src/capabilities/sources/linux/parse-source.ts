@@ -1,6 +1,6 @@
 /** Turns the files of a source into objects. This can take seconds, so the leader runs it in another process. */
-import { type ObjectInFile, placeObject } from "../../../api/rules/manifests/placed-object.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { type ObjectInFile, placeObject } from "#api/rules/manifests/placed-object.ts";
+import { UsageError } from "#lib/errors.ts";
 import { SourceError } from "../leader/ports.ts";
 import { limits, tooLargeError } from "./manifest-tree.ts";
 import { readItems } from "./read-items.ts";

@@ -4,10 +4,10 @@
  */
 import { on } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { Semaphore } from "../../../lib/semaphore.ts";
-import { type Command, type ProcessEnd, startProcess } from "../../../platform/host/child-process.ts";
-import { searchPath } from "../../../platform/host/run-command.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import { type Command, type ProcessEnd, startProcess } from "#platform/host/child-process.ts";
+import { searchPath } from "#platform/host/run-command.ts";
 import { SourceError } from "../leader/ports.ts";
 import { callTree, tooLargeError } from "./manifest-tree.ts";
 import { type ParserMessage, type ParserTask, parserWord } from "./parser-messages.ts";

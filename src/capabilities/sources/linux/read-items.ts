@@ -1,10 +1,10 @@
 /** Sorts the files of a source into Compose projects, kustomizations, manifests and files of other tools. */
 
 import { posix } from "node:path";
-import { type ManifestFile, objectsOfFile } from "../../../api-machinery/manifests/objects-of-file.ts";
-import type { FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { isComposeFile } from "../../compose/contract/is-compose.ts";
+import { type ManifestFile, objectsOfFile } from "#api-machinery/manifests/objects-of-file.ts";
+import type { FileDecrypter } from "#api-machinery/sops/file-decrypter.ts";
+import { isComposeFile } from "#capabilities/compose/contract/is-compose.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { PassedOver } from "../leader/ports.ts";
 import { compileExcludePatterns } from "./exclude-patterns.ts";
 import { foreignReason, isChartFile, isForeignFile, isGarbageFile, isLockFile } from "./foreign-files.ts";

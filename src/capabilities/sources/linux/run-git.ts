@@ -1,8 +1,8 @@
 /** Runs git without the board's settings, with resource limits, and as an unprivileged user. */
 
-import { finishProcess, startProcess } from "../../../platform/host/child-process.ts";
-import { proxyEnvironment } from "../../../platform/host/proxy-environment.ts";
-import { searchPath } from "../../../platform/host/run-command.ts";
+import { finishProcess, startProcess } from "#platform/host/child-process.ts";
+import { proxyEnvironment } from "#platform/host/proxy-environment.ts";
+import { searchPath } from "#platform/host/run-command.ts";
 import type { GitAccess } from "./git-access.ts";
 import { limits } from "./manifest-tree.ts";
 

@@ -1,5 +1,5 @@
 /** The port to the parser of a source's files, and the objects that it finds. */
-import { type ObjectInFile, type PlacedObject, placeObject } from "../../../api/rules/manifests/placed-object.ts";
+import { type ObjectInFile, type PlacedObject, placeObject } from "#api/rules/manifests/placed-object.ts";
 import { type ReadSettings, type Snapshot, SourceError, type SourceProject } from "../leader/ports.ts";
 import type { FileTree } from "./manifest-tree.ts";
 

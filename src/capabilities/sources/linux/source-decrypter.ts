@@ -1,7 +1,7 @@
 /** Gives the parser the keys and variables of a source's Secrets. */
 import { posix } from "node:path";
-import { FileDecrypter } from "../../../api-machinery/sops/file-decrypter.ts";
-import { isWithin } from "../../../lib/is-within.ts";
+import { FileDecrypter } from "#api-machinery/sops/file-decrypter.ts";
+import { isWithin } from "#lib/is-within.ts";
 import type { SourceSecrets } from "../leader/ports.ts";
 
 export function createSourceDecrypter({ ageKeys }: SourceSecrets): FileDecrypter {

@@ -1,8 +1,8 @@
 /** Reads the manifests of one ManifestSource. Each commit or folder state is fetched and parsed only once. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { shortRevision } from "../../../api/rules/manifests/short-revision.ts";
-import { type Clock, delay, kernelLeadMs } from "../../../lib/clock.ts";
+import { shortRevision } from "#api/rules/manifests/short-revision.ts";
+import { type Clock, delay, kernelLeadMs } from "#lib/clock.ts";
 import { formatGitLocation } from "../contract/manifest-source-spec.ts";
 import {
   type FolderRead,

@@ -1,10 +1,10 @@
 /** Connects the ManifestSource controller to git, the leader's folders, and the API with an account's rights. */
 
 import { randomUUID } from "node:crypto";
-import { accountTransport } from "../../../apiserver/authorization/account-transport.ts";
-import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
-import type { Leader } from "../../../platform/board/leader.ts";
-import { ownProgram } from "../../../platform/host/own-program.ts";
+import { accountTransport } from "#apiserver/authorization/account-transport.ts";
+import type { ControllerExtension } from "#controllers/controller-extension.ts";
+import type { Leader } from "#platform/board/leader.ts";
+import { ownProgram } from "#platform/host/own-program.ts";
 import type { SourcePorts } from "../leader/ports.ts";
 import { manifestSourceController } from "../leader/reconcile.ts";
 

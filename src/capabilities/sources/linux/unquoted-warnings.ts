@@ -1,8 +1,8 @@
 /** Warns of values in a source's manifests that lack their quotes. A source goes on, because nobody may be watching. */
-import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
-import { findUnquotedValues } from "../../../api-machinery/yaml/unquoted-values.ts";
-import { eachYamlDocument } from "../../../api-machinery/yaml/yaml-document.ts";
-import { decodeLeniently, UnreadableTextError } from "../../../lib/text-of-bytes.ts";
+import type { ManifestFile } from "#api-machinery/manifests/objects-of-file.ts";
+import { findUnquotedValues } from "#api-machinery/yaml/unquoted-values.ts";
+import { eachYamlDocument } from "#api-machinery/yaml/yaml-document.ts";
+import { decodeLeniently, UnreadableTextError } from "#lib/text-of-bytes.ts";
 
 /** Each warning begins with its file and line. */
 export function listUnquotedWarnings({ path, bytes }: ManifestFile): readonly string[] {

@@ -1,12 +1,12 @@
 /** Dismissing an item accepts the stolen values that are in use. The replaced ones must still not come back unnoticed. */
 
-import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
-import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { boardJobResource } from "../../board-jobs/contract/board-job.ts";
-import { readOriginal } from "../../rollouts/contract/values/stamped-copies.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { boardJobResource } from "#capabilities/board-jobs/contract/board-job.ts";
+import { readOriginal } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
+import type { ApiClient } from "#client/api-client.ts";
 import { type Digests, digestValues, type ValuesPlace } from "../contract/holding.ts";
 import { digestPlainValues } from "../contract/plain-values.ts";
 import {

@@ -1,19 +1,19 @@
 /** Finds everything that a stolen board had, as far as the fleet can still know it. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { configMapResource } from "../../../api/kinds/config-map.ts";
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
-import { fetchVoters } from "../../../cli/voter-commands.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import { createSender } from "../../../client/reply.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { fetchCertificates } from "../../../protocol/access/certificates.ts";
-import { type BackupSchedule, backupScheduleResource } from "../../backups/contract/backup-schedule.ts";
-import { readOriginal } from "../../rollouts/contract/values/stamped-copies.ts";
-import type { Values } from "../../rollouts/contract/values/variant.ts";
+import { ApiError } from "#api/api-error.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { type Secret, secretResource } from "#api/kinds/secret.ts";
+import { type BackupSchedule, backupScheduleResource } from "#capabilities/backups/contract/backup-schedule.ts";
+import { readOriginal } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
+import type { Values } from "#capabilities/rollouts/contract/values/variant.ts";
+import { fetchVoters } from "#cli/voter-commands.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { createSender } from "#client/reply.ts";
+import { messageOf } from "#lib/errors.ts";
+import { fetchCertificates } from "#protocol/access/certificates.ts";
 import {
   digestValues,
   type Holding,

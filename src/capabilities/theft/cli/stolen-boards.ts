@@ -1,13 +1,13 @@
 /** Records what a stolen board had, shows it, and takes items off the list. */
 
-import { configMapResource } from "../../../api/kinds/config-map.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { type OutputFormat, textTable } from "../../../cli/output.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import { createSender } from "../../../client/reply.ts";
-import { retryOnConflict } from "../../../client/retry-on-conflict.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { fetchCertificates, revokeCertificates } from "../../../protocol/access/certificates.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { type OutputFormat, textTable } from "#cli/output.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import { createSender } from "#client/reply.ts";
+import { retryOnConflict } from "#client/retry-on-conflict.ts";
+import { UsageError } from "#lib/errors.ts";
+import { fetchCertificates, revokeCertificates } from "#protocol/access/certificates.ts";
 import { type HoldingFinder, uniqueHoldings } from "../contract/holding.ts";
 import { lostBoardNoteName } from "../contract/lost-board-note.ts";
 import { findOpenAdvice, listOpenExposures } from "../contract/stolen-values.ts";

@@ -1,13 +1,13 @@
 /** `bramble boards remove --stolen`, `bramble boards stolen` and `bramble boards dismiss`. */
 import { type Command, Option } from "commander";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import type { CommandSet } from "../../../cli/command-set.ts";
-import { nameParser } from "../../../cli/option-values.ts";
-import { formatOption, type OutputFormat } from "../../../cli/output.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { assert } from "../../../lib/assert.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import { nameParser } from "#cli/option-values.ts";
+import { formatOption, type OutputFormat } from "#cli/output.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { assert } from "#lib/assert.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { HoldingFinder } from "../contract/holding.ts";
 import { describeThefts, dismissExposures, finishTheftRecord, recordTheft } from "./stolen-boards.ts";
 

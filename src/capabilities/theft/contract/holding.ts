@@ -1,15 +1,15 @@
 /** What a board has that a thief could use, and how a capability adds to that. `daemon/lists/holdings.ts` lists them. */
 import { z } from "zod";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { referencesOf } from "../../../api/pod-references.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { rootCaName } from "../../../api/root-ca-name.ts";
-import { podOwner } from "../../../api/rules/pod-owner.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import type { Values } from "../../rollouts/contract/values/variant.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { referencesOf } from "#api/pod-references.ts";
+import type { Resource } from "#api/resource.ts";
+import { rootCaName } from "#api/root-ca-name.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import type { Values } from "#capabilities/rollouts/contract/values/variant.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { memoize } from "#lib/memoize.ts";
 import { digestPlainValues, namePlainValue } from "./plain-values.ts";
 
 /** The name of a workload includes its resource, as in `deployments/web`. */

@@ -3,7 +3,7 @@
  * theft may be noticed hours later, long after those pods were evicted.
  */
 import { z } from "zod";
-import type { ConfigMap } from "../../../api/kinds/config-map.ts";
+import type { ConfigMap } from "#api/kinds/config-map.ts";
 import { type Holding, holdingSchema } from "./holding.ts";
 
 export function lostBoardNoteName(board: string): { readonly namespace: string; readonly name: string } {

@@ -2,10 +2,10 @@
  * The texts that stand in a pod's own manifest, where people put passwords as well as settings. Releases up to 0.7.0 also
  * wrote values of a Compose project's `.env` there.
  */
-import type { Container } from "../../../api/kinds/container.ts";
-import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { memoize } from "#lib/memoize.ts";
 
 /** Returns a digest of each text, by a key such as `web/command` or `web/SMTP_PW`. */
 export const digestPlainValues = memoize(({ spec }: Pick<PodTemplateSpec, "spec">): Record<string, string> => {

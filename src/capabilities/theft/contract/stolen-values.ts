@@ -1,21 +1,21 @@
 /** Finds where the values that a stolen board had are still in use, or in use again. Pure. */
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import {
   type FindValues,
   findCopyId,
   podStampAnnotation,
   readStampedFamily,
-} from "../../rollouts/contract/values/stamped-copies.ts";
-import { listValueReferences, type Use } from "../../rollouts/contract/values/value-uses.ts";
+} from "#capabilities/rollouts/contract/values/stamped-copies.ts";
+import { listValueReferences, type Use } from "#capabilities/rollouts/contract/values/value-uses.ts";
 import {
   type Board,
   selectsBoard,
   type Values,
   type ValuesKind,
   variantBaseName,
-} from "../../rollouts/contract/values/variant.ts";
+} from "#capabilities/rollouts/contract/values/variant.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { type Digests, digestValues, findWorkloadPlace, type Holding, type ValuesPlace } from "./holding.ts";
 import { digestPlainValues } from "./plain-values.ts";
 import { type Exposure, type FleetSecrets, isExposureOpen } from "./theft-record.ts";

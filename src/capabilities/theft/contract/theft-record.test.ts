@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Secret } from "../../../api/kinds/secret.ts";
+import type { Secret } from "#api/kinds/secret.ts";
 import { secretHolding } from "./holding.ts";
 import {
   type FleetSecrets,

@@ -4,15 +4,15 @@
  */
 
 import { z } from "zod";
-import { accountTokenType } from "../../../api/account-token.ts";
-import type { ConfigMap } from "../../../api/kinds/config-map.ts";
-import type { Secret } from "../../../api/kinds/secret.ts";
-import { rootCaName } from "../../../api/root-ca-name.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import { type BackupSchedule, formatRepositoryLocation } from "../../backups/contract/backup-schedule.ts";
-import { destinationNamespace } from "../../monitoring/contract/destination-settings.ts";
+import { accountTokenType } from "#api/account-token.ts";
+import type { ConfigMap } from "#api/kinds/config-map.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { rootCaName } from "#api/root-ca-name.ts";
+import { type BackupSchedule, formatRepositoryLocation } from "#capabilities/backups/contract/backup-schedule.ts";
+import { destinationNamespace } from "#capabilities/monitoring/contract/destination-settings.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { memoize } from "#lib/memoize.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { type Holding, holdingSchema } from "./holding.ts";
 
 /** The type of the Secret that lists what a stolen board had. */

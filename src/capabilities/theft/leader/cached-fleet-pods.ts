@@ -1,8 +1,8 @@
-import { configMapResource } from "../../../api/kinds/config-map.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import type { SharedInformers } from "../../../client/shared-informers.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 import type { FleetPods } from "../contract/stolen-values.ts";
 
 /** Reads the pods and their values from the caches. Call it before the informers run. */

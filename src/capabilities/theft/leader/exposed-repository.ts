@@ -1,9 +1,9 @@
 /** Finds out whether a stolen board could open a schedule's repository, which then must not get the fleet's state. Pure. */
-import type { Secret } from "../../../api/kinds/secret.ts";
-import type { ObjectCache } from "../../../client/object-cache.ts";
-import { BackupError } from "../../backups/contract/backup-jobs.ts";
-import type { BackupSchedule } from "../../backups/contract/backup-schedule.ts";
-import { exposedReason } from "../../backups/contract/backup-schedule.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { BackupError } from "#capabilities/backups/contract/backup-jobs.ts";
+import type { BackupSchedule } from "#capabilities/backups/contract/backup-schedule.ts";
+import { exposedReason } from "#capabilities/backups/contract/backup-schedule.ts";
+import type { ObjectCache } from "#client/object-cache.ts";
 import { boardOfRecord, mayOpenAnyRepository, opensRepository, readTheftRecord } from "../contract/theft-record.ts";
 
 /** Returns the cause and its remedy, or undefined if the repository may get the state. */

@@ -1,7 +1,11 @@
 /** Finds the revisions whose stamped copies have a Secret's value that was stolen with a board, and has been replaced. */
-import { secretResource } from "../../../api/kinds/secret.ts";
-import type { SharedInformers } from "../../../client/shared-informers.ts";
-import { type FindTheft, type FindValues, resolveStamp } from "../../rollouts/contract/values/stamped-copies.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import {
+  type FindTheft,
+  type FindValues,
+  resolveStamp,
+} from "#capabilities/rollouts/contract/values/stamped-copies.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 import { findValuesPlace, keepsReplacedSecret } from "../contract/stolen-values.ts";
 import { boardOfRecord, indexTheftRecords, readTheftRecord, theftRecordsKey } from "../contract/theft-record.ts";
 

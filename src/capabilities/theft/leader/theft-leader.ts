@@ -1,15 +1,15 @@
 /** Records the values, claims and tokens of each board that is not Ready, in case it was stolen, until it is back. */
 
-import { configMapResource } from "../../../api/kinds/config-map.ts";
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { done, type Outcome } from "../../../client/controller.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { defineController } from "../../../client/define-controller.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
-import { boardJobResource } from "../../board-jobs/contract/board-job.ts";
-import { standbyResource } from "../../sites/contract/standby.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { boardJobResource } from "#capabilities/board-jobs/contract/board-job.ts";
+import { standbyResource } from "#capabilities/sites/contract/standby.ts";
+import { done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { ControllerExtension } from "#controllers/controller-extension.ts";
 import { holdingsOfPods, uniqueHoldings } from "../contract/holding.ts";
 import { selectJobPods } from "../contract/holdings/board-job-holdings.ts";
 import { selectStandbyPods } from "../contract/holdings/standby-holdings.ts";

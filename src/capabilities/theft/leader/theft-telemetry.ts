@@ -1,10 +1,10 @@
 /** Reports the secrets and data on stolen boards as problems, until each is changed or dismissed. */
-import { configMapResource } from "../../../api/kinds/config-map.ts";
-import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
-import { objectKey } from "../../../client/object-cache.ts";
-import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import type { TelemetryExtension } from "../../../telemetry/extension.ts";
-import { backupScheduleResource } from "../../backups/contract/backup-schedule.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { type Secret, secretResource } from "#api/kinds/secret.ts";
+import { backupScheduleResource } from "#capabilities/backups/contract/backup-schedule.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 import { listOpenExposures } from "../contract/stolen-values.ts";
 import {
   boardOfRecord,

@@ -1,9 +1,9 @@
 /** `bramble image updates` */
-import { controllerOf } from "../../../api/meta/owner.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { type OutputFormat, textTable } from "../../../cli/output.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { type OutputFormat, textTable } from "#cli/output.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type ContainerUpdates, type ImageUpdate, imageUpdateResource } from "../contract/image-update.ts";
 import { canBeTaken, describeNewerImage, isLookPending, isSwitchedOff } from "../contract/newer-image.ts";
 import { updatesAnnotation } from "../contract/update-settings.ts";

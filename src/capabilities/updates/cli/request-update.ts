@@ -1,12 +1,12 @@
 /** Asks the leader for the update of a workload with data, and watches until it is taken. */
-import type { Resource } from "../../../api/resource.ts";
-import type { Workload } from "../../../api/rules/workload-template.ts";
-import { askEveryMs, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import type { Resource } from "#api/resource.ts";
+import type { Workload } from "#api/rules/workload-template.ts";
+import { askEveryMs, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type ImageUpdate, imageUpdateResource, type UpdateRequest } from "../contract/image-update.ts";
 import { listImages } from "../contract/workload-images.ts";
 

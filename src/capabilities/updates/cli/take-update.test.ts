@@ -1,10 +1,10 @@
 /** `bramble image update` for an application with several services, with the real leader. */
 import { expect, it } from "vitest";
-import { administrator } from "../../../../test/support/apiserver/test-api.ts";
-import { UpdateFleet } from "../../../../test/support/capabilities/updates/leader/update-fleet.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
-import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { UpdateFleet } from "#test/support/capabilities/updates/leader/update-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { imageUpdateResource } from "../contract/image-update.ts";
 
 const firstTags = { cache: "1.0.0", db: "2.0.0", web: "3.0.0" };

@@ -1,17 +1,17 @@
 /** `bramble image update` */
 
-import type { Resource } from "../../../api/resource.ts";
-import { workloadResources } from "../../../api/rules/workload-kinds.ts";
-import type { Workload } from "../../../api/rules/workload-template.ts";
-import { findWorkloadTargets, requireOneEach, type WorkloadTarget } from "../../../cli/objects/application-targets.ts";
-import type { PlaceFlags } from "../../../cli/objects/object-options.ts";
-import { formatObjectName, type ObjectSession } from "../../../cli/objects/object-session.ts";
-import type { NamedTarget } from "../../../cli/objects/select-objects.ts";
-import { parseTarget } from "../../../cli/objects/targets.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { retryOnConflict } from "../../../client/retry-on-conflict.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { rolloutStateName } from "../../rollouts/contract/rollout-state-name.ts";
+import type { Resource } from "#api/resource.ts";
+import { workloadResources } from "#api/rules/workload-kinds.ts";
+import type { Workload } from "#api/rules/workload-template.ts";
+import { rolloutStateName } from "#capabilities/rollouts/contract/rollout-state-name.ts";
+import { findWorkloadTargets, requireOneEach, type WorkloadTarget } from "#cli/objects/application-targets.ts";
+import type { PlaceFlags } from "#cli/objects/object-options.ts";
+import { formatObjectName, type ObjectSession } from "#cli/objects/object-session.ts";
+import type { NamedTarget } from "#cli/objects/select-objects.ts";
+import { parseTarget } from "#cli/objects/targets.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { retryOnConflict } from "#client/retry-on-conflict.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type ContainerUpdates, imageUpdateResource, type NewerImage } from "../contract/image-update.ts";
 import { canBeTaken, describeNewerImage, isSwitchedOff } from "../contract/newer-image.ts";
 import { buildUpdateRequest, needsLeader } from "../contract/update-request.ts";

@@ -1,9 +1,9 @@
 /** Registers `bramble image updates` and `bramble image update`. */
 import type { Command } from "commander";
-import type { CommandSet } from "../../../cli/command-set.ts";
-import { type Flags, namespacedCommand, type Open, sessionOpener } from "../../../cli/objects/object-options.ts";
-import { formatOption } from "../../../cli/output.ts";
-import { assert } from "../../../lib/assert.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import { type Flags, namespacedCommand, type Open, sessionOpener } from "#cli/objects/object-options.ts";
+import { formatOption } from "#cli/output.ts";
+import { assert } from "#lib/assert.ts";
 import type { ListFlags } from "./list-updates.ts";
 import type { TakeFlags } from "./take-update.ts";
 

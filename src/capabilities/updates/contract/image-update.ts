@@ -1,13 +1,13 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { type ApiObject, objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { count, define, definitionPrefix, flag, requiredText, text, textList } from "../../../api/meta/schema.ts";
-import { time } from "../../../api/meta/time.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn, orNone } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
-import { rolloutStateName } from "../../rollouts/contract/rollout-state-name.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { type ApiObject, objectMetaSchema } from "#api/meta/object-meta.ts";
+import { count, define, definitionPrefix, flag, requiredText, text, textList } from "#api/meta/schema.ts";
+import { time } from "#api/meta/time.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn, orNone } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
+import { rolloutStateName } from "#capabilities/rollouts/contract/rollout-state-name.ts";
 import { updateLevels } from "./tag-versions.ts";
 
 const prefix = definitionPrefix.bramble;

@@ -1,5 +1,5 @@
 /** Describes newer images, and the state of the look for them. The dashboard imports this file without the kind's schema. */
-import { shortDigest } from "../../../api/rules/images/image-name.ts";
+import { shortDigest } from "#api/rules/images/image-name.ts";
 import type { ImageUpdate, NewerImage } from "./image-update.ts";
 
 /** Whether a command or a button may take this image. */

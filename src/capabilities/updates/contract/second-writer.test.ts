@@ -1,13 +1,8 @@
 import { expect, it } from "vitest";
-import { converted } from "../../../../test/support/capabilities/compose/contract/converted.ts";
-import {
-  makeCronJob,
-  makeDaemonSet,
-  makeDeployment,
-  makeStatefulSet,
-} from "../../../../test/support/client/objects.ts";
-import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
-import type { Workload } from "../../../api/rules/workload-template.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import type { Workload } from "#api/rules/workload-template.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
+import { makeCronJob, makeDaemonSet, makeDeployment, makeStatefulSet } from "#test/support/client/objects.ts";
 import { overlapsWriters } from "./second-writer.ts";
 
 const claim = { persistentVolumeClaim: { claimName: "data" } };

@@ -1,8 +1,8 @@
 /** Finds workloads whose strategy would start a new pod on data that the old pod still writes. Pure. */
-import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
-import type { Deployment } from "../../../api/kinds/apps/deployment.ts";
-import { hasExclusiveData, hasSurge } from "../../../api/rules/one-writer.ts";
-import type { Workload } from "../../../api/rules/workload-template.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import { hasExclusiveData, hasSurge } from "#api/rules/one-writer.ts";
+import type { Workload } from "#api/rules/workload-template.ts";
 
 /** Whether the workload's own strategy would let two versions write the same data. */
 export function overlapsWriters(workload: Workload): workload is Deployment | DaemonSet {

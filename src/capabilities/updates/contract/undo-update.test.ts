@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { getTemplate, type Workload } from "../../../api/rules/workload-template.ts";
+import { getTemplate, type Workload } from "#api/rules/workload-template.ts";
 import { withoutUpdate } from "./undo-update.ts";
 import { listImages, withUpdates } from "./workload-images.ts";
 

@@ -1,8 +1,8 @@
 /** Takes back the last update of one container, and keeps all other changes of its workload. Pure. */
-import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
-import type { WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
-import { getTemplate, type Workload, withTemplate } from "../../../api/rules/workload-template.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
+import { getTemplate, type Workload, withTemplate } from "#api/rules/workload-template.ts";
+import { UsageError } from "#lib/errors.ts";
 import { listImages, withImages, withTakenRecords } from "./workload-images.ts";
 
 type Revision = Pick<WorkloadRevision, "revision" | "earlierNumbers" | "template">;

@@ -1,7 +1,7 @@
 /** How the command and the dashboard take an update: by changing the workload, or by asking the leader to. Pure. */
-import { findGroup } from "../../../api/rules/applications/application-ref.ts";
-import { listWrittenData, listWrittenMounts } from "../../../api/rules/one-writer.ts";
-import type { Workload } from "../../../api/rules/workload-template.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { listWrittenData, listWrittenMounts } from "#api/rules/one-writer.ts";
+import type { Workload } from "#api/rules/workload-template.ts";
 import type { UpdateRequest } from "./image-update.ts";
 import { overlapsWriters } from "./second-writer.ts";
 import type { ChosenUpdate } from "./workload-images.ts";

@@ -1,8 +1,8 @@
 /** The annotations with which users ask the leader to look for newer images. */
-import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
-import { findInstruction } from "../../../api/rules/manifests/foreign-instructions.ts";
-import { parseDurationMs } from "../../../lib/duration-text.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { findInstruction } from "#api/rules/manifests/foreign-instructions.ts";
+import { parseDurationMs } from "#lib/duration-text.ts";
+import { toOneLine } from "#lib/one-line.ts";
 
 /** On a workload, its pod template or a namespace: `notify`, `digest`, `patch`, `minor` or `off`. */
 export const updatesAnnotation = "bramble.io/updates";

@@ -1,13 +1,13 @@
 /** The images of a workload's pod template, and the change of the template that takes an update. */
-import type { PodTemplateSpec } from "../../../api/kinds/pod-template.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import {
   type ContainerImage,
   listTemplateImages,
   type TakenUpdate,
   takenAnnotation,
-} from "../../../api/rules/images/template-images.ts";
-import { getTemplate, type Workload, withTemplate } from "../../../api/rules/workload-template.ts";
-import { UsageError } from "../../../lib/errors.ts";
+} from "#api/rules/images/template-images.ts";
+import { getTemplate, type Workload, withTemplate } from "#api/rules/workload-template.ts";
+import { UsageError } from "#lib/errors.ts";
 
 export function listImages(workload: Workload): readonly ContainerImage[] {
   return listTemplateImages(getTemplate(workload));

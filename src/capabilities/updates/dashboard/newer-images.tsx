@@ -1,8 +1,8 @@
 /** The newer images of a workload's containers, with a button for each one that can be taken. */
-import { buildPatchAction } from "../../../dashboard/link/change-workload.ts";
-import { Badge } from "../../../dashboard/parts/figures.tsx";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
-import type { ContainerUpdateTelemetry } from "../../../protocol/telemetry/workload-telemetry.ts";
+import { buildPatchAction } from "#dashboard/link/change-workload.ts";
+import { Badge } from "#dashboard/parts/figures.tsx";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import type { ContainerUpdateTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import { advisesWithoutData, canBeTaken, describeNewerImage } from "../contract/newer-image.ts";
 import { FormButton, TakeForm, useOpenForm } from "./update-forms.tsx";
 

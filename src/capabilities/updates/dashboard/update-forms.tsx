@@ -1,12 +1,12 @@
 /** The forms that take an update, undo it, and choose which updates the fleet takes by itself. */
-import { buildPatchAction } from "../../../dashboard/link/change-workload.ts";
-import type { Action } from "../../../dashboard/link/kube-api.ts";
-import { useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
-import { SelectField, TextField } from "../../../dashboard/parts/form/fields.tsx";
-import { OpenedForm } from "../../../dashboard/parts/form/opened-form.tsx";
-import { type Draft, useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
+import { buildPatchAction } from "#dashboard/link/change-workload.ts";
+import type { Action } from "#dashboard/link/kube-api.ts";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
+import { OpenedForm } from "#dashboard/parts/form/opened-form.tsx";
+import { type Draft, useDraft } from "#dashboard/parts/form/use-draft.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import type { NewerImage } from "../contract/image-update.ts";
 import { describeNewerImage } from "../contract/newer-image.ts";
 import { type ModeInput, planUndo, planUpdate, takesUpdates } from "./update-plans.ts";

@@ -1,13 +1,13 @@
 /** Plans the changes of the forms for updates. The objects are not parsed, because their schemas are large. */
 
-import { apiPath, apiVersionOfPlural } from "../../../api/api-path.ts";
-import type { ChangeTarget } from "../../../api/requests/object-change.ts";
-import { readRevisions } from "../../../api/requests/read-revisions.ts";
-import type { Workload } from "../../../api/rules/workload-template.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import type { PlannedChange } from "../../../dashboard/link/planned-change.ts";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { apiPath, apiVersionOfPlural } from "#api/api-path.ts";
+import type { ChangeTarget } from "#api/requests/object-change.ts";
+import { readRevisions } from "#api/requests/read-revisions.ts";
+import type { Workload } from "#api/rules/workload-template.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { ImageUpdate } from "../contract/image-update.ts";
 import { canBeTaken, isSwitchedOff } from "../contract/newer-image.ts";
 import { withoutUpdate } from "../contract/undo-update.ts";

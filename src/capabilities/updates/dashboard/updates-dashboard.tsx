@@ -1,8 +1,8 @@
 /** Adds image updates to the dashboard. */
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { workloads } from "../../../dashboard/store.ts";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { workloads } from "#dashboard/store.ts";
 
 export const updatesDashboard: DashboardExtension = {
   pages: [

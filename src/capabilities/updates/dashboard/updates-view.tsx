@@ -1,13 +1,13 @@
 /** The newer images of all applications, and the form that switches updates on for a namespace. */
-import { ApplicationLink } from "../../../dashboard/parts/application-link.tsx";
-import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
-import { NamespaceField } from "../../../dashboard/parts/form/fields.tsx";
-import { type Draft, useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import { Page } from "../../../dashboard/parts/page.tsx";
-import { sortByName } from "../../../dashboard/state/by-name.ts";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
-import { isLoaded, workloads } from "../../../dashboard/store.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { ApplicationLink } from "#dashboard/parts/application-link.tsx";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { NamespaceField } from "#dashboard/parts/form/fields.tsx";
+import { type Draft, useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { Page } from "#dashboard/parts/page.tsx";
+import { sortByName } from "#dashboard/state/by-name.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { isLoaded, workloads } from "#dashboard/store.ts";
+import { UsageError } from "#lib/errors.ts";
 import { NewerImages } from "./newer-images.tsx";
 import { FormButton, ModeFields } from "./update-forms.tsx";
 import { planMode } from "./update-plans.ts";

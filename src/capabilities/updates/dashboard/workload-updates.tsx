@@ -1,17 +1,17 @@
 /** The updates on a workload's page: its newer images, the undo of an update, and the choice of its mode. */
 
 import { useSignal } from "@preact/signals";
-import { apiPath } from "../../../api/api-path.ts";
-import { getTemplate, type Workload } from "../../../api/rules/workload-template.ts";
-import { buildPatchAction, isChangeable } from "../../../dashboard/link/change-workload.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { ChangeForm } from "../../../dashboard/parts/form/change-form.tsx";
-import { OpenedForm } from "../../../dashboard/parts/form/opened-form.tsx";
-import { useDraft } from "../../../dashboard/parts/form/use-draft.ts";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
-import { session } from "../../../dashboard/store.ts";
+import { apiPath } from "#api/api-path.ts";
+import { getTemplate, type Workload } from "#api/rules/workload-template.ts";
+import { buildPatchAction, isChangeable } from "#dashboard/link/change-workload.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { OpenedForm } from "#dashboard/parts/form/opened-form.tsx";
+import { useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { session } from "#dashboard/store.ts";
 import type { ImageUpdate } from "../contract/image-update.ts";
 import { isLookPending } from "../contract/newer-image.ts";
 import { readUpdateSettings, updateAfterAnnotation } from "../contract/update-settings.ts";

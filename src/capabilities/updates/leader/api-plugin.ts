@@ -1,12 +1,12 @@
 /** The additions of this capability to the API server. */
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { workloadResources } from "../../../api/rules/workload-kinds.ts";
-import { getTemplate, type Workload, withTemplate } from "../../../api/rules/workload-template.ts";
-import type { MutatingStep } from "../../../apiserver/admission/admission.ts";
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/bootstrap/rules.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { workloadResources } from "#api/rules/workload-kinds.ts";
+import { getTemplate, type Workload, withTemplate } from "#api/rules/workload-template.ts";
+import type { MutatingStep } from "#apiserver/admission/admission.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule } from "#apiserver/authorization/bootstrap/rules.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { isFromSource } from "../contract/is-from-source.ts";
 import { readUpdateSettings } from "../contract/update-settings.ts";
 import { listImages, withImages } from "../contract/workload-images.ts";

@@ -1,5 +1,5 @@
 /** Compares the dates of two builds. The fleet's clock plays no part, because it may be wrong. Pure. */
-import { formatTime } from "../../../api/meta/time.ts";
+import { formatTime } from "#api/meta/time.ts";
 
 /** A maintained branch may get a release some months after the last one of a higher branch. */
 const olderMsMax = 180 * 86_400_000;

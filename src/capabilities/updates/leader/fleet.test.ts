@@ -1,14 +1,14 @@
 /** The leader's looks and updates, with a real API, real rollouts and the real registry client. */
 
 import { describe, expect, it } from "vitest";
-import { UpdateFleet } from "../../../../test/support/capabilities/updates/leader/update-fleet.ts";
-import { cronJobResource } from "../../../api/kinds/batch/cron-job.ts";
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { loadedImageName, namespacePinName } from "../../../api/rules/images/pod-images.ts";
-import { imagePinResource } from "../../images/contract/image-pin.ts";
-import { loadedImageResource } from "../../images/contract/loaded-image.ts";
+import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { loadedImageName, namespacePinName } from "#api/rules/images/pod-images.ts";
+import { imagePinResource } from "#capabilities/images/contract/image-pin.ts";
+import { loadedImageResource } from "#capabilities/images/contract/loaded-image.ts";
+import { UpdateFleet } from "#test/support/capabilities/updates/leader/update-fleet.ts";
 import { listImages } from "../contract/workload-images.ts";
 
 async function startWith(tag: string, annotations: Readonly<Record<string, string>>): Promise<UpdateFleet> {

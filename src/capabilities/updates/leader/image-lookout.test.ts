@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { RegistryReader } from "../../images/contract/registry-reader.ts";
+import type { RegistryReader } from "#capabilities/images/contract/registry-reader.ts";
 import { ImageLookout } from "./image-lookout.ts";
 
 /** A repository in which each build's digest is its tag. `dates` also has the builds that no tag points to. */

@@ -1,6 +1,7 @@
 /** Asks a registry whether one container's tag has moved, and whether higher tags exist. */
-import { contentVersion } from "../../../lib/content-version.ts";
-import type { RegistryReader, RootManifest } from "../../images/contract/registry-reader.ts";
+
+import type { RegistryReader, RootManifest } from "#capabilities/images/contract/registry-reader.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import {
   choosePattern,
   createTagFilter,

@@ -1,12 +1,12 @@
 /** Writes the orders with which an ImageUpdate has boards keep the data of its volumes. */
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import {
   formatKeepOrder,
   type KeepOrder,
   keepOrderAnnotation,
   readKeepOrder,
-} from "../../volumes/contract/keep-order.ts";
+} from "#capabilities/volumes/contract/keep-order.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
 
 /** Returns the key of the ImageUpdate whose order the volume has. */
 export function findOrderingKey(volume: PersistentVolume): string | undefined {

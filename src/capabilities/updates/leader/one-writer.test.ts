@@ -1,16 +1,16 @@
 /** Updates of applications with data, with the real API, scheduler and controllers. The tests answer for the board `b2`. */
 import { expect, it } from "vitest";
-import { administrator } from "../../../../test/support/apiserver/test-api.ts";
-import { UpdateFleet } from "../../../../test/support/capabilities/updates/leader/update-fleet.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import { makeClaim, makeDaemonSet, makeDeployment, makeStatefulSet } from "../../../../test/support/client/objects.ts";
-import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { isPodReady } from "../../../api/kinds/pod-state.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { keepOrderAnnotation, readKeepOrder } from "../../volumes/contract/keep-order.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { keepOrderAnnotation, readKeepOrder } from "#capabilities/volumes/contract/keep-order.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { UpdateFleet } from "#test/support/capabilities/updates/leader/update-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { makeClaim, makeDaemonSet, makeDeployment, makeStatefulSet } from "#test/support/client/objects.ts";
 import { imageUpdateResource } from "../contract/image-update.ts";
 
 const apps = "/apis/apps/v1/namespaces/default";

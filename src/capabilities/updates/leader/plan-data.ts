@@ -1,14 +1,14 @@
 /** Decides which volumes are ordered to keep their data, why an update waits for that, and what an undo reports. Pure. */
-import { firstReleases } from "../../../api/declared-features.ts";
-import { getTemplate } from "../../../api/rules/workload-template.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { rolloutStateName } from "../../rollouts/contract/rollout-state-name.ts";
+import { firstReleases } from "#api/declared-features.ts";
+import { getTemplate } from "#api/rules/workload-template.ts";
+import { rolloutStateName } from "#capabilities/rollouts/contract/rollout-state-name.ts";
 import {
   describeKeptOffer,
   type KeepOrder,
   lostDataText,
   returnedDataText,
-} from "../../volumes/contract/keep-order.ts";
+} from "#capabilities/volumes/contract/keep-order.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import type { DataStatus } from "../contract/image-update.ts";
 import { withoutDataFlag } from "../contract/newer-image.ts";
 import { overlapsWriters } from "../contract/second-writer.ts";

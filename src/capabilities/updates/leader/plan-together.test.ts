@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { Loose } from "../../../../test/support/apiserver/test-api.ts";
-import { takenAnnotation } from "../../../api/rules/images/template-images.ts";
+import { takenAnnotation } from "#api/rules/images/template-images.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
 import { planKeeping } from "./plan-together.ts";
 
 it("remembers the whole set, if a leader has fallen after it withdrew the first order", () => {

@@ -2,13 +2,13 @@
  * Decides how the claims of several services are kept at one moment, once an update's first pod waits for that, and what an
  * undo offers. That data never returns unasked, because other services have gone on writing. Pure.
  */
-import type { Workload } from "../../../api/rules/workload-template.ts";
+import type { Workload } from "#api/rules/workload-template.ts";
 import {
   describeKeptOffer,
   type KeepOrder,
   type KeepTogether,
   lostDataText,
-} from "../../volumes/contract/keep-order.ts";
+} from "#capabilities/volumes/contract/keep-order.ts";
 import type { DataStatus } from "../contract/image-update.ts";
 import { listImages } from "../contract/workload-images.ts";
 import type { KeptVolume } from "./data-facts.ts";

@@ -1,8 +1,8 @@
 /** Decides the state of each newer image, and which ones the fleet takes now. Pure. */
-import { formatTime, parseTime } from "../../../api/meta/time.ts";
-import { isImageName, repositoryOf } from "../../../api/rules/images/image-name.ts";
-import type { ContainerImage } from "../../../api/rules/images/template-images.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import { isImageName, repositoryOf } from "#api/rules/images/image-name.ts";
+import type { ContainerImage } from "#api/rules/images/template-images.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import type { ContainerUpdates, NewerImage, UpdateRequest } from "../contract/image-update.ts";
 import { canBeTaken } from "../contract/newer-image.ts";
 import { choosePattern, findHigherTags, updateLevels } from "../contract/tag-versions.ts";

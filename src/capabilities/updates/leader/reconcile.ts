@@ -1,13 +1,13 @@
 /** Keeps the ImageUpdate of each workload that wants updates, starts its looks, and takes the updates that are due. */
-import { ApiError } from "../../../api/api-error.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { getTemplate, type Workload } from "../../../api/rules/workload-template.ts";
-import { done, type Outcome } from "../../../client/controller.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { autoRollbackAnnotation, rolloutPolicyName } from "../../rollouts/contract/annotations.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Resource } from "#api/resource.ts";
+import { getTemplate, type Workload } from "#api/rules/workload-template.ts";
+import { autoRollbackAnnotation, rolloutPolicyName } from "#capabilities/rollouts/contract/annotations.ts";
+import { done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { type ImageUpdate, imageUpdateKey } from "../contract/image-update.ts";
 import { isFromSource } from "../contract/is-from-source.ts";
 import { isLookPending } from "../contract/newer-image.ts";

@@ -1,14 +1,14 @@
 /** Writes ImageUpdates and workloads. Each method waits until the cache shows its write. */
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import type { Resource } from "../../../api/resource.ts";
-import type { Workload } from "../../../api/rules/workload-template.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import { EventRecorder } from "../../../client/event-recorder.ts";
-import { controllerReference } from "../../../controllers/pod-from-template.ts";
-import { canonicalJson } from "../../../lib/canonical-json.ts";
-import { autoRollbackAnnotation } from "../../rollouts/contract/annotations.ts";
-import { rolloutStateName } from "../../rollouts/contract/rollout-state-name.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { Resource } from "#api/resource.ts";
+import type { Workload } from "#api/rules/workload-template.ts";
+import { autoRollbackAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { rolloutStateName } from "#capabilities/rollouts/contract/rollout-state-name.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { controllerReference } from "#controllers/pod-from-template.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
 import {
   type ImageUpdate,
   type ImageUpdateStatus,

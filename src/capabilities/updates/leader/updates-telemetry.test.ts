@@ -1,16 +1,16 @@
 /** Newer images in the public topics, from an API server in this process. */
 import { expect, it, onTestFinished } from "vitest";
-import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { makeDeployment } from "../../../../test/support/client/objects.ts";
-import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { SharedInformers } from "../../../client/shared-informers.ts";
-import { controllerReference } from "../../../controllers/pod-from-template.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { seededRandom } from "../../../lib/random.ts";
-import { Telemetry } from "../../../telemetry/telemetry.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { controllerReference } from "#controllers/pod-from-template.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { Telemetry } from "#telemetry/telemetry.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { makeDeployment } from "#test/support/client/objects.ts";
 import { type ContainerUpdates, imageUpdateResource } from "../contract/image-update.ts";
 import { updatesTelemetry } from "./updates-telemetry.ts";
 

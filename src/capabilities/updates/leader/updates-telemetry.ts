@@ -1,16 +1,16 @@
 /** Adds newer images to the topic of their workload, and reports failing looks and data that needs a person. */
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { parseTime } from "../../../api/meta/time.ts";
-import { readImageTag } from "../../../api/rules/images/template-images.ts";
-import { isFailingVerdict } from "../../../protocol/telemetry/verdict.ts";
-import type { ContainerUpdateTelemetry } from "../../../protocol/telemetry/workload-telemetry.ts";
-import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import type { TelemetryExtension } from "../../../telemetry/extension.ts";
-import { namespacedName } from "../../../telemetry/topics/topic-of.ts";
-import { type Application, formatApplication } from "../../../telemetry/verdicts/application.ts";
-import { rollbackWarnings } from "../../rollouts/contract/annotations.ts";
-import { rolloutStateName } from "../../rollouts/contract/rollout-state-name.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { readImageTag } from "#api/rules/images/template-images.ts";
+import { rollbackWarnings } from "#capabilities/rollouts/contract/annotations.ts";
+import { rolloutStateName } from "#capabilities/rollouts/contract/rollout-state-name.ts";
+import { isFailingVerdict } from "#protocol/telemetry/verdict.ts";
+import type { ContainerUpdateTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
+import { namespacedName } from "#telemetry/topics/topic-of.ts";
+import { type Application, formatApplication } from "#telemetry/verdicts/application.ts";
 import {
   type ContainerUpdates,
   type DataStatus,

@@ -1,10 +1,10 @@
 /** Keeps the pods of an update from their boards until the claims of their application are kept. */
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { listTemplateImages } from "../../../api/rules/images/template-images.ts";
-import { takenUpdatesAnnotation } from "../../../api/rules/one-writer.ts";
-import type { SharedInformers } from "../../../client/shared-informers.ts";
-import { type KeepOrder, readKeepOrder } from "../../volumes/contract/keep-order.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { listTemplateImages } from "#api/rules/images/template-images.ts";
+import { takenUpdatesAnnotation } from "#api/rules/one-writer.ts";
+import { type KeepOrder, readKeepOrder } from "#capabilities/volumes/contract/keep-order.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 
 /** Returns `<namespace>/<ID>` for each update of the pod before which data is kept. */
 function indexPodByUpdate(pod: Pod): readonly string[] {

@@ -1,33 +1,33 @@
 /** Reads from the leader's caches which builds a workload runs, on which boards, and whether it can begin a rollout. */
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { isPodActive, isPodReady } from "../../../api/kinds/pod-state.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { hasStopOrder } from "../../../api/rules/container-order.ts";
-import { findPinOfPod, readBoardPins } from "../../../api/rules/daemon-set/board-pins.ts";
-import { fullImageName } from "../../../api/rules/images/image-name.ts";
-import { loadedImageName, namespacePinName } from "../../../api/rules/images/pod-images.ts";
-import type { ContainerImage } from "../../../api/rules/images/template-images.ts";
-import { hasExclusiveData } from "../../../api/rules/one-writer.ts";
-import { podOwner } from "../../../api/rules/pod-owner.ts";
-import { matchesNodeSelectorAndAffinity } from "../../../api/rules/scheduling/node-affinity.ts";
-import { stoppedLabel } from "../../../api/rules/stopped-workload.ts";
-import { getTemplate, type Workload } from "../../../api/rules/workload-template.ts";
-import type { SharedInformers } from "../../../client/shared-informers.ts";
-import { notReadyBoardNames } from "../../../controllers/away-boards.ts";
-import { acceptsAnyArchitecture } from "../../images/contract/architectures.ts";
-import { imagePinResource } from "../../images/contract/image-pin.ts";
-import { pinKeysOf } from "../../images/contract/image-pins.ts";
-import { listDigestNames } from "../../images/contract/loaded-digests.ts";
-import { loadedImageResource } from "../../images/contract/loaded-image.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodActive, isPodReady } from "#api/kinds/pod-state.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import { findPinOfPod, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { fullImageName } from "#api/rules/images/image-name.ts";
+import { loadedImageName, namespacePinName } from "#api/rules/images/pod-images.ts";
+import type { ContainerImage } from "#api/rules/images/template-images.ts";
+import { hasExclusiveData } from "#api/rules/one-writer.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import { stoppedLabel } from "#api/rules/stopped-workload.ts";
+import { getTemplate, type Workload } from "#api/rules/workload-template.ts";
+import { acceptsAnyArchitecture } from "#capabilities/images/contract/architectures.ts";
+import { imagePinResource } from "#capabilities/images/contract/image-pin.ts";
+import { pinKeysOf } from "#capabilities/images/contract/image-pins.ts";
+import { listDigestNames } from "#capabilities/images/contract/loaded-digests.ts";
+import { loadedImageResource } from "#capabilities/images/contract/loaded-image.ts";
 import {
   needsRolloutState,
   pausedAnnotation,
   readBooleanAnnotation,
   valuesWarnings,
-} from "../../rollouts/contract/annotations.ts";
-import { type RolloutStatus, rolloutStateResource } from "../../rollouts/contract/rollout-state.ts";
-import { countRestarts } from "../../rollouts/contract/stages/member.ts";
+} from "#capabilities/rollouts/contract/annotations.ts";
+import { type RolloutStatus, rolloutStateResource } from "#capabilities/rollouts/contract/rollout-state.ts";
+import { countRestarts } from "#capabilities/rollouts/contract/stages/member.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import { notReadyBoardNames } from "#controllers/away-boards.ts";
 import { imageUpdateKey } from "../contract/image-update.ts";
 import { listImages } from "../contract/workload-images.ts";
 import type { UnfetchedImages, WatchedImage } from "./plan.ts";

@@ -1,12 +1,12 @@
 /** Runs the looks for one workload in the background, so that a slow registry does not delay its reconciles. */
-import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
-import { getTemplate, type Workload } from "../../../api/rules/workload-template.ts";
-import type { ApiClient } from "../../../client/api-client.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { untilAborted } from "../../../lib/until-aborted.ts";
-import type { RegistryAccess, RegistryReader } from "../../images/contract/registry-reader.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import { getTemplate, type Workload } from "#api/rules/workload-template.ts";
+import type { RegistryAccess, RegistryReader } from "#capabilities/images/contract/registry-reader.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import type { ImageUpdate } from "../contract/image-update.ts";
 import { ImageLookout } from "./image-lookout.ts";
 import { findSkipReason, type LookResult, type WatchedImage, wasTried } from "./plan.ts";

@@ -1,6 +1,6 @@
 /** Decides whether a board accepts an order's release. It trusts only the signed parts of the order. */
 
-import { compareVersions } from "../../../api/release-version.ts";
+import { compareVersions } from "#api/release-version.ts";
 import { type BoardModel, findReleaseFile, type UpgradeOrder } from "../contract/orders.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";
 import { parsePublicKey } from "./minisign.ts";

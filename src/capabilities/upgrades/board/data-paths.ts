@@ -1,6 +1,6 @@
 /** Lists the places on a board where its workloads keep data. Pure. */
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 
 export interface DataPath {
   readonly path: string;

@@ -1,13 +1,13 @@
 /** Carries out the fleet's orders for this board (keys, upgrades, reboot) in one pass, which ends with a report. */
 
 import type { z } from "zod";
-import { messageOf } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import type { Outcome } from "../../../lib/parts/part-loop.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
-import { HeldRestart } from "../../rollouts/contract/busy/held-restart.ts";
-import type { OpenRestartQuestion } from "../../rollouts/contract/busy/restart-question.ts";
+import { HeldRestart } from "#capabilities/rollouts/contract/busy/held-restart.ts";
+import type { OpenRestartQuestion } from "#capabilities/rollouts/contract/busy/restart-question.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { Outcome } from "#lib/parts/part-loop.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import type { UpgradeReport } from "../contract/board-report.ts";
 import { areSameKeys, type KeyList, readKeyList } from "../contract/key-list.ts";
 import { rebootOrderSchema, trustOrderSchema, type UpgradeOrder, upgradeOrderSchema } from "../contract/orders.ts";

@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHash, createPrivateKey, createPublicKey, type KeyObject, randomBytes, sign, verify } from "node:crypto";
-import { UsageError } from "../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 export interface PublicKey {
   /** 16 hexadecimal digits, as minisign shows them. */

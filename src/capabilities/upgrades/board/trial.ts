@@ -1,7 +1,7 @@
 /** Evaluates a new program or system by comparing the board's health before and after the switch. Pure. */
 import { z } from "zod";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import type { HealthRow } from "../../../lib/parts/fault.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
 import { describeNewFault, faultKey } from "../contract/new-fault.ts";
 import type { UpgradeTarget } from "../contract/orders.ts";
 import type { Installed } from "./ports.ts";

@@ -1,10 +1,10 @@
 /** Carries out a board's orders to upgrade, one step at a time, and ends its trials. */
 
-import { compareVersions } from "../../../api/release-version.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { withDiskRemedy } from "../../../lib/disk-faults.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { compareVersions } from "#api/release-version.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import type { Logger } from "#lib/logger.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { UpgradeAnswer } from "../contract/board-report.ts";
 import { type UpgradeOrder, type UpgradeTarget, upgradeTargets } from "../contract/orders.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";

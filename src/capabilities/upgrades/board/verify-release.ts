@@ -1,7 +1,7 @@
 /** Verifies that a trusted key has signed a release. The caller checks the expiry and the files' contents. */
 import { Buffer } from "node:buffer";
-import { isVersion } from "../../../api/release-version.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import { isVersion } from "#api/release-version.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import {
   type ReleaseList,
   releaseList,

@@ -1,14 +1,14 @@
 /** A fleet connection for commands that must survive voter restarts. */
-import { ApiError } from "../../../api/api-error.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../api/resource.ts";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { isAlreadyExists, isNotFound } from "../../../client/refusal.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { poll, retry } from "../../../lib/poll.ts";
-import { resolvePolicy } from "../../rollouts/contract/gradual-policy.ts";
-import { rolloutPolicyResource } from "../../rollouts/contract/rollout-policy.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { resolvePolicy } from "#capabilities/rollouts/contract/gradual-policy.ts";
+import { rolloutPolicyResource } from "#capabilities/rollouts/contract/rollout-policy.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { isAlreadyExists, isNotFound } from "#client/refusal.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { poll, retry } from "#lib/poll.ts";
 
 const askEveryMs = 500;
 /** How long to wait for a voter. A fleet's only voter may have to reboot twice. */

@@ -1,8 +1,8 @@
 /** `bramble reboot`: reboots boards in turn, now or whenever they require it. */
 
 import { type Command, Option } from "commander";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
 import {
   addBoardChoiceOptions,
   type BoardChoice,
@@ -12,11 +12,11 @@ import {
   type OverrideFlags,
   parseBoardSelector,
   selectBoards,
-} from "../../../cli/board-choice.ts";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+} from "#cli/board-choice.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { type Reboot, rebootResource } from "../contract/reboot.ts";
 import { isRebootUnfinished, requestedRebootName } from "../contract/reboot-request.ts";
 import { createChangePrinter, FleetSession } from "./fleet-session.ts";

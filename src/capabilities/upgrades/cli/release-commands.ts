@@ -1,9 +1,9 @@
 /** `bramble release`: creates a key, and signs releases with it. Neither command needs a fleet. */
 
 import type { Command } from "commander";
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import { durationParser } from "../../../cli/option-values.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import { durationParser } from "#cli/option-values.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { UpgradeActions } from "./upgrade-actions.ts";
 
 export function addReleaseCommands(program: Command, actions: UpgradeActions, io: CliContext): void {

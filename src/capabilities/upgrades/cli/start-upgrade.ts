@@ -1,14 +1,14 @@
 /** `bramble upgrade`: checks a release here and on every board, sends its files, and hands the upgrade to the fleet. */
 
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
-import { hasBoardChoice, type OverrideFlags, requireBoards, selectBoards } from "../../../cli/board-choice.ts";
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import { ProgressBar } from "../../../cli/progress-bar.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { chooseReceiver } from "../../images/contract/plan-upload.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { chooseReceiver } from "#capabilities/images/contract/plan-upload.ts";
+import { hasBoardChoice, type OverrideFlags, requireBoards, selectBoards } from "#cli/board-choice.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
+import { ProgressBar } from "#cli/progress-bar.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { upgradeReportOf } from "../contract/board-report.ts";
 import { checkName, findReleaseFile, type UpgradeTarget, upgradeName } from "../contract/orders.ts";
 import type { ReleaseFile, ReleaseList } from "../contract/release-list.ts";

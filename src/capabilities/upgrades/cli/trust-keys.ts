@@ -1,9 +1,9 @@
 /** `bramble upgrade trust`: sets the keys whose releases the fleet, or this board alone, may install. */
 
-import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import { upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
 import { areSameKeys, keysMax } from "../contract/key-list.ts";
 import { upgradeName } from "../contract/orders.ts";

@@ -1,5 +1,5 @@
 /** The actions of `bramble upgrade` and `bramble release`. Each throws `UsageError` for a user's mistake. */
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
 import type { EnsureOwnerKey } from "../contract/owner-key.ts";
 import type { ReleaseFile, ReleaseList, SignedRelease } from "../contract/release-list.ts";
 import type { UpgradeFile } from "../contract/upgrade.ts";

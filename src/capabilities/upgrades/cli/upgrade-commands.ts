@@ -1,7 +1,7 @@
 /** `bramble upgrade`: starts, shows and controls the fleet's upgrade. */
 
 import { type Command, Option } from "commander";
-import { nodeResource } from "../../../api/kinds/node.ts";
+import { nodeResource } from "#api/kinds/node.ts";
 import {
   addBoardChoiceOptions,
   chooseBoards,
@@ -10,13 +10,13 @@ import {
   type OverrideFlags,
   requireBoards,
   requireOverrideForBoards,
-} from "../../../cli/board-choice.ts";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { nameParser } from "../../../cli/option-values.ts";
-import { formatOption, type OutputFormat } from "../../../cli/output.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { untilAborted } from "../../../lib/until-aborted.ts";
+} from "#cli/board-choice.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { nameParser } from "#cli/option-values.ts";
+import { formatOption, type OutputFormat } from "#cli/output.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { UsageError } from "#lib/errors.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import { upgradeName } from "../contract/orders.ts";
 import { type Steering, upgradeControlPatch } from "../contract/steering.ts";
 import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";

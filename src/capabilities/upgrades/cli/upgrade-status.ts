@@ -1,8 +1,8 @@
 /** Shows an upgrade's progress, once or continuously. */
 
-import { textTable } from "../../../cli/output.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { textTable } from "#cli/output.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
 import { formatDoneCount, type UpgradeBoard, upgradeRemedy } from "../contract/upgrade-status.ts";
 import { createChangePrinter, type FleetSession } from "./fleet-session.ts";

@@ -1,10 +1,10 @@
 /** A board's report on upgrades, keys and reboots: an annotation of its Node. */
 
 import { z } from "zod";
-import { firstReleases, lacksFeature, programOf } from "../../../api/declared-features.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import { firstReleases, lacksFeature, programOf } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { defineBoardReport } from "#api/meta/json-annotation.ts";
+import { memoize } from "#lib/memoize.ts";
 
 /** The Node annotation in which a board reports on upgrades, trusted keys and reboots, as JSON. */
 export const upgradeAnnotation = "bramble.io/upgrade";

@@ -1,9 +1,9 @@
 /** The fleet's state for planning upgrades and reboots, and the rules for restarting voters in turn. Pure. */
 
-import type { Node } from "../../../api/kinds/node.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
-import type { RolloutPolicy } from "../../rollouts/contract/rollout-policy.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import type { RolloutPolicy } from "#capabilities/rollouts/contract/rollout-policy.ts";
 
 /** A voter of the fleet. A voter-only machine has no Node. */
 export interface Voter {

@@ -1,6 +1,6 @@
 /** The keys whose releases a board installs, as the fleet announces them and the board stores them. */
 import { z } from "zod";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 export const keysMax = 16;
 

@@ -1,5 +1,5 @@
 /** Finds a fault that speaks against a change on trial, because the board did not have it before. Pure. */
-import type { HealthRow } from "../../../lib/parts/fault.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
 
 /** These faults depend on the site's uplink, power supply and temperature, not on the change. */
 const faultsOfSite = ["ResolverSilent", "OnePortOnly", "ProxyCutsConnections", "UnderVoltage", "Hot"];

@@ -1,6 +1,6 @@
 /** The leader's orders to a board about upgrades, keys and reboots: the `spec` of these kinds in the board's slice. */
 import { z } from "zod";
-import { digestSchema } from "../../../api/rules/images/image-build.ts";
+import { digestSchema } from "#api/rules/images/image-build.ts";
 import type { ReleaseFile, ReleaseList } from "./release-list.ts";
 
 /** The name of the fleet's only Upgrade and only ReleaseTrust. */

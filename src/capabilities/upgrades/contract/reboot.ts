@@ -1,14 +1,14 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { labelSelectorSchema } from "../../../api/meta/label-selector.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { define, definitionPrefix, flag, requiredText, text, textList } from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { required } from "../../../api/validation/cause.ts";
-import { validateLabelSelector } from "../../../api/validation/label-selector.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { labelSelectorSchema } from "#api/meta/label-selector.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, definitionPrefix, flag, requiredText, text, textList } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { required } from "#api/validation/cause.ts";
+import { validateLabelSelector } from "#api/validation/label-selector.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
 
 const prefix = definitionPrefix.bramble;
 

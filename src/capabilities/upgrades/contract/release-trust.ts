@@ -1,13 +1,13 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import { define, definitionPrefix, requiredText, text } from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
-import { ageColumn, nameColumn } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { type Cause, invalid, required, tooLong, tooMany } from "../../../api/validation/cause.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { define, definitionPrefix, requiredText, text } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { ageColumn, nameColumn } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { type Cause, invalid, required, tooLong, tooMany } from "#api/validation/cause.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
 import { type KeyList, readKeyList } from "./key-list.ts";
 import { signedTextBytesMax, upgradeName } from "./orders.ts";
 

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { count, define, definitionPrefix, flag, int32, int64, requiredText, text } from "../../../api/meta/schema.ts";
+import { count, define, definitionPrefix, flag, int32, int64, requiredText, text } from "#api/meta/schema.ts";
 import { upgradeSteps } from "./orders.ts";
 
 const prefix = definitionPrefix.bramble;

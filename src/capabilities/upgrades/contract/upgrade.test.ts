@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { createErrors, kindUnderTest, updateErrors } from "../../../../test/support/api/kind-under-test.ts";
+import { createErrors, kindUnderTest, updateErrors } from "#test/support/api/kind-under-test.ts";
 
 const object = (kind: string, spec: object, name = "fleet") => ({
   apiVersion: "bramble.io/v1",

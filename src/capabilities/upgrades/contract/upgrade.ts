@@ -1,24 +1,15 @@
 import { z } from "zod";
-import { defineResource } from "../../../api/define-resource.ts";
-import { objectMetaSchema } from "../../../api/meta/object-meta.ts";
-import {
-  count,
-  define,
-  definitionPrefix,
-  flag,
-  int64Value,
-  requiredText,
-  text,
-  textList,
-} from "../../../api/meta/schema.ts";
-import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { ageColumn, nameColumn } from "../../../api/printing.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { digestSchema } from "../../../api/rules/images/image-build.ts";
-import { type Cause, forbidden, invalid, required, tooLong } from "../../../api/validation/cause.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import { imageLayerSchema } from "../../images/contract/loaded-image.ts";
-import { brambleGroup } from "../../monitoring/contract/destination.ts";
+import { defineResource } from "#api/define-resource.ts";
+import { objectMetaSchema } from "#api/meta/object-meta.ts";
+import { count, define, definitionPrefix, flag, int64Value, requiredText, text, textList } from "#api/meta/schema.ts";
+import { typeMeta } from "#api/meta/type-meta.ts";
+import { ageColumn, nameColumn } from "#api/printing.ts";
+import type { Resource } from "#api/resource.ts";
+import { digestSchema } from "#api/rules/images/image-build.ts";
+import { type Cause, forbidden, invalid, required, tooLong } from "#api/validation/cause.ts";
+import { imageLayerSchema } from "#capabilities/images/contract/loaded-image.ts";
+import { brambleGroup } from "#capabilities/monitoring/contract/destination.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { checkName, signedTextBytesMax, upgradeName, upgradeTargets } from "./orders.ts";
 import { formatDoneCount, upgradeStatusSchema } from "./upgrade-status.ts";
 

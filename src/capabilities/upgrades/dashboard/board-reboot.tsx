@@ -2,14 +2,14 @@
 
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { ActionButton, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import type { BoardState } from "../../../dashboard/state/fleet-state.ts";
-import { formatCount } from "../../../dashboard/state/format-values.ts";
-import type { Tone } from "../../../dashboard/state/tone.ts";
-import { connection, session, summary } from "../../../dashboard/store.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { BoardState } from "#dashboard/state/fleet-state.ts";
+import { formatCount } from "#dashboard/state/format-values.ts";
+import type { Tone } from "#dashboard/state/tone.ts";
+import { connection, session, summary } from "#dashboard/store.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { isRebootUnfinished } from "../contract/reboot-request.ts";
 import { cancelReboot, readBootId, readReboot, requestReboot, type ShownReboot } from "./requested-reboot.ts";
 

@@ -1,13 +1,13 @@
 /** Reboots or upgrades the ticked boards. */
-import { versionOfKubelet } from "../../../api/release-version.ts";
-import { Command } from "../../../dashboard/parts/command.tsx";
-import { GroupForm } from "../../../dashboard/parts/form/group-form.tsx";
-import { GroupAction, type GroupFormProps } from "../../../dashboard/parts/group-action.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { formatCount } from "../../../dashboard/state/format-values.ts";
-import { awayBoards, boards as knownBoards } from "../../../dashboard/store.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
+import { versionOfKubelet } from "#api/release-version.ts";
+import { Command } from "#dashboard/parts/command.tsx";
+import { GroupForm } from "#dashboard/parts/form/group-form.tsx";
+import { GroupAction, type GroupFormProps } from "#dashboard/parts/group-action.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { formatCount } from "#dashboard/state/format-values.ts";
+import { awayBoards, boards as knownBoards } from "#dashboard/store.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { describeVoterEffect, rebootRights, startReboot } from "./board-reboot.tsx";
 import { findHeldRelease, type HeldRelease, joinUpgrade } from "./held-release.ts";
 import { steerAction } from "./upgrade.ts";

@@ -1,14 +1,14 @@
 /** Upgrades further boards with the release that the fleet holds, by taking them into its Upgrade. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import { listObjects } from "../../../api/requests/plain-objects.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { pause } from "../../../dashboard/link/pause.ts";
-import { boards as knownBoards } from "../../../dashboard/store.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { parseJsonOrUndefined } from "../../../lib/parse-json.ts";
-import { releaseImageName } from "../../images/contract/release-image.ts";
+import { apiPath } from "#api/api-path.ts";
+import { listObjects } from "#api/requests/plain-objects.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { releaseImageName } from "#capabilities/images/contract/release-image.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { pause } from "#dashboard/link/pause.ts";
+import { boards as knownBoards } from "#dashboard/store.ts";
+import { UsageError } from "#lib/errors.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
 import { isSkippedOnRequest } from "../contract/steering.ts";
 import { readUpgrade, type ShownUpgrade } from "./upgrade.ts";
 

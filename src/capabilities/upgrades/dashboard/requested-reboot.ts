@@ -1,8 +1,8 @@
 /** Reads, creates and cancels the Reboot that `bramble reboot` uses, too. Each function throws `ApiError`. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { UsageError } from "#lib/errors.ts";
 import { isRebootUnfinished, requestedRebootName } from "../contract/reboot-request.ts";
 
 const resource = "reboots";

@@ -1,14 +1,14 @@
 /** Shows the fleet's upgrade: the progress of each board, and the buttons that control it. */
 import { useSignal } from "@preact/signals";
-import { ActionButton, type ActionButtonProps } from "../../../dashboard/parts/actions.tsx";
-import { Command } from "../../../dashboard/parts/command.tsx";
-import { Facts, Page } from "../../../dashboard/parts/page.tsx";
-import { ProgressBar } from "../../../dashboard/parts/progress.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { startSentence } from "../../../dashboard/state/format-values.ts";
-import type { Tone } from "../../../dashboard/state/tone.ts";
-import { session } from "../../../dashboard/store.ts";
+import { ActionButton, type ActionButtonProps } from "#dashboard/parts/actions.tsx";
+import { Command } from "#dashboard/parts/command.tsx";
+import { Facts, Page } from "#dashboard/parts/page.tsx";
+import { ProgressBar } from "#dashboard/parts/progress.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { startSentence } from "#dashboard/state/format-values.ts";
+import type { Tone } from "#dashboard/state/tone.ts";
+import { session } from "#dashboard/store.ts";
 import { type Steering, upgradeControlPatch } from "../contract/steering.ts";
 import { controlUpgrade, readUpgrade, type ShownUpgrade, steerAction } from "./upgrade.ts";
 

@@ -1,8 +1,8 @@
 /** The fields of the fleet's Upgrade that the dashboard shows and controls. */
 import { z } from "zod";
-import { apiPath } from "../../../api/api-path.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type Steering, upgradeControlPatch } from "../contract/steering.ts";
 
 const resource = "upgrades";

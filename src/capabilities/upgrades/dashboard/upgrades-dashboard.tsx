@@ -1,7 +1,7 @@
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { summary } from "../../../dashboard/store.ts";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { summary } from "#dashboard/store.ts";
 
 const UpgradeView = onDemand(() => import("./upgrade-view.tsx").then((code) => code.UpgradeView));
 const RebootButton = onDemand(() => import("./board-reboot.tsx").then((code) => code.RebootButton));

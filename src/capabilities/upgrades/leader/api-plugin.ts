@@ -1,6 +1,6 @@
 /** The additions of this capability to the API server. */
-import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
-import { clusterRole, readVerbs, rule, writeVerbs } from "../../../apiserver/authorization/bootstrap/rules.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule, writeVerbs } from "#apiserver/authorization/bootstrap/rules.ts";
 import { rebootResource } from "../contract/reboot.ts";
 import { releaseTrustResource } from "../contract/release-trust.ts";
 import { upgradeResource } from "../contract/upgrade.ts";

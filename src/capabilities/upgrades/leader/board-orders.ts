@@ -1,9 +1,9 @@
 /** Builds the slice objects that carry the leader's orders about upgrades, keys and reboots. Pure. */
 
-import type { Node } from "../../../api/kinds/node.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { memoize } from "../../../lib/memoize.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { memoize } from "#lib/memoize.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { rebootSelectsBoard } from "../contract/chooses-board.ts";
 import { orderId, type RebootOrder, type TrustOrder, type UpgradeOrder } from "../contract/orders.ts";
 import type { Reboot } from "../contract/reboot.ts";

@@ -1,7 +1,7 @@
 /** Assigns the boards of a new upgrade to stages, and orders them. Pure. */
-import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
-import type { Member } from "../../rollouts/contract/stages/member.ts";
-import { chooseStageMembers } from "../../rollouts/contract/stages/stages.ts";
+import type { RolloutStage } from "#capabilities/rollouts/contract/rollout-policy.ts";
+import type { Member } from "#capabilities/rollouts/contract/stages/member.ts";
+import { chooseStageMembers } from "#capabilities/rollouts/contract/stages/stages.ts";
 import { type FleetState, nodeReadiness, restartRank } from "../contract/fleet-state.ts";
 import { type UpgradeBoard, type UpgradeStage, votersStage } from "../contract/upgrade-status.ts";
 

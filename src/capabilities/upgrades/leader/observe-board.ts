@@ -1,7 +1,7 @@
 /** Computes a board's upgrade state from its previous state, its presence and its answer. Pure. */
 
-import type { Node } from "../../../api/kinds/node.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { findCondition } from "#api/meta/condition.ts";
 import { type UpgradeAnswer, upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
 import { nodeReadiness } from "../contract/fleet-state.ts";
 import { orderId, type UpgradeTarget } from "../contract/orders.ts";

@@ -1,8 +1,8 @@
 /** Computes a Reboot's next status, from which the boards' orders are derived. Pure. */
 
-import type { Node } from "../../../api/kinds/node.ts";
-import { createHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
-import { type Stage, type StageMember, walkStages } from "../../rollouts/contract/stages/walk-stages.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { createHoursCheck } from "#capabilities/rollouts/contract/stages/switch-hours.ts";
+import { type Stage, type StageMember, walkStages } from "#capabilities/rollouts/contract/stages/walk-stages.ts";
 import { upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
 import { rebootSelectsBoard } from "../contract/chooses-board.ts";
 import {

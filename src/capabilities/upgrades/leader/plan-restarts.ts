@@ -1,6 +1,6 @@
 /** Plans all Upgrades and Reboots together, so that they never restart boards at the same time. Pure. */
 
-import type { Stopwatches } from "../../../lib/stopwatches.ts";
+import type { Stopwatches } from "#lib/stopwatches.ts";
 import { upgradeReportOf } from "../contract/board-report.ts";
 import { type FleetState, nodeReadiness } from "../contract/fleet-state.ts";
 import type { Reboot } from "../contract/reboot.ts";

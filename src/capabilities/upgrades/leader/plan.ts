@@ -1,7 +1,7 @@
 /** Computes an Upgrade's next status, from which the boards' orders are derived. Pure. */
 
-import { createHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
-import { oneStage } from "../../rollouts/contract/stages/terms.ts";
+import { createHoursCheck } from "#capabilities/rollouts/contract/stages/switch-hours.ts";
+import { oneStage } from "#capabilities/rollouts/contract/stages/terms.ts";
 import { whyOrdersUnsupported } from "../contract/board-report.ts";
 import {
   type FleetState,

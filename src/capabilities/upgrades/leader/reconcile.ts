@@ -1,15 +1,15 @@
 /** Upgrades and reboots boards in turn. All state is in the objects' statuses, so any leader can continue. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { type Controller, done, type Outcome } from "../../../client/controller.ts";
-import { defineController, watch } from "../../../client/define-controller.ts";
-import type { LeaderContext } from "../../../controllers/controller-extension.ts";
-import { StatusWriter } from "../../../controllers/status-writer.ts";
-import { Stopwatches } from "../../../lib/stopwatches.ts";
-import { loadedImageResource } from "../../images/contract/loaded-image.ts";
-import { isReleaseImage } from "../../images/contract/release-image.ts";
-import { resolvePolicy } from "../../rollouts/contract/gradual-policy.ts";
-import { rolloutPolicyResource } from "../../rollouts/contract/rollout-policy.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { loadedImageResource } from "#capabilities/images/contract/loaded-image.ts";
+import { isReleaseImage } from "#capabilities/images/contract/release-image.ts";
+import { resolvePolicy } from "#capabilities/rollouts/contract/gradual-policy.ts";
+import { rolloutPolicyResource } from "#capabilities/rollouts/contract/rollout-policy.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import type { LeaderContext } from "#controllers/controller-extension.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
+import { Stopwatches } from "#lib/stopwatches.ts";
 import type { Voter } from "../contract/fleet-state.ts";
 import { upgradeName } from "../contract/orders.ts";
 import { rebootResource } from "../contract/reboot.ts";

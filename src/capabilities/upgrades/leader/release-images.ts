@@ -1,8 +1,8 @@
 /** The LoadedImages that carry an upgrade's files, for as long as a board may need them. Pure. */
 
-import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import { defaultCopies, type LoadedImage } from "../../images/contract/loaded-image.ts";
-import { releaseImageName } from "../../images/contract/release-image.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import { defaultCopies, type LoadedImage } from "#capabilities/images/contract/loaded-image.ts";
+import { releaseImageName } from "#capabilities/images/contract/release-image.ts";
 import { isSkippedOnRequest } from "../contract/steering.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 

@@ -1,5 +1,5 @@
 /** Finds another board to test a release if no board of a stage can take its turn. Pure. */
-import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
+import type { RolloutStage } from "#capabilities/rollouts/contract/rollout-policy.ts";
 import type { UpgradeStage } from "../contract/upgrade-status.ts";
 import { hasFailed, isPending, type ObservedBoard } from "./observe-board.ts";
 

@@ -1,6 +1,6 @@
 /** Decides each board's next step: which boards fetch the release, which stage it, and which restart. Pure. */
 
-import type { ClosedFor } from "../../rollouts/contract/stages/switch-hours.ts";
+import type { ClosedFor } from "#capabilities/rollouts/contract/stages/switch-hours.ts";
 import {
   decideRestartTurn,
   type FleetState,

@@ -1,11 +1,11 @@
 /** The orders about upgrades, keys and reboots in each board's slice. A fleet without these kinds computes nothing here. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import type { SliceExtension } from "../../../boards/slice-extension.ts";
-import { loadedImageResource } from "../../images/contract/loaded-image.ts";
-import { toSliceObject } from "../../images/contract/loaded-image-slice.ts";
-import { isReleaseImage, releaseImageName } from "../../images/contract/release-image.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import type { SliceExtension } from "#boards/slice-extension.ts";
+import { loadedImageResource } from "#capabilities/images/contract/loaded-image.ts";
+import { toSliceObject } from "#capabilities/images/contract/loaded-image-slice.ts";
+import { isReleaseImage, releaseImageName } from "#capabilities/images/contract/release-image.ts";
 import { upgradeReport } from "../contract/board-report.ts";
 import { rebootResource } from "../contract/reboot.ts";
 import { releaseTrustResource } from "../contract/release-trust.ts";

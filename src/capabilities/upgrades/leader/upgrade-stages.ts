@@ -1,7 +1,7 @@
 /** Takes an upgrade through the stages of its policy, and finds those whose boards may get the release now. Pure. */
-import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
-import { stageWaitSeconds } from "../../rollouts/contract/stages/stages.ts";
-import { type Obstacle, type StageMember, walkStages } from "../../rollouts/contract/stages/walk-stages.ts";
+import type { RolloutStage } from "#capabilities/rollouts/contract/rollout-policy.ts";
+import { stageWaitSeconds } from "#capabilities/rollouts/contract/stages/stages.ts";
+import { type Obstacle, type StageMember, walkStages } from "#capabilities/rollouts/contract/stages/walk-stages.ts";
 import { type FleetState, findVoter, formatNames, nodeReadiness } from "../contract/fleet-state.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import type { UpgradeStage } from "../contract/upgrade-status.ts";

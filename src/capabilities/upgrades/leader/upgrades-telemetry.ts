@@ -1,8 +1,8 @@
 /** Reports the progress of the fleet's upgrade, and upgrades and reboots that need a person. */
 
-import type { UpgradeSummary } from "../../../protocol/telemetry/fleet-summary.ts";
-import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import type { UpgradeSummary } from "#protocol/telemetry/fleet-summary.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 import { upgradeName } from "../contract/orders.ts";
 import { type Reboot, rebootResource } from "../contract/reboot.ts";
 import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";

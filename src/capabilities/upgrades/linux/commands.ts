@@ -1,6 +1,6 @@
-import type { CommandSet } from "../../../cli/command-set.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { restrictToLinux } from "../../../platform/host/board-only.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { restrictToLinux } from "#platform/host/board-only.ts";
 import { addRebootCommand } from "../cli/reboot-command.ts";
 import { addReleaseCommands } from "../cli/release-commands.ts";
 import type { UpgradeActions } from "../cli/upgrade-actions.ts";

@@ -1,6 +1,6 @@
 /** Finds this program's slots from the environment variables that the starter sets. */
 
-import { restartProgram } from "../../../platform/host/restart-board.ts";
+import { restartProgram } from "#platform/host/restart-board.ts";
 import type { FoundSlots } from "../board/ports.ts";
 import { ProgramSlots } from "./program-slots.ts";
 

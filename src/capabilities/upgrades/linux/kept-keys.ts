@@ -1,9 +1,9 @@
 /** The file with the keys whose releases this board installs. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ignoreMissing, UsageError } from "../../../lib/errors.ts";
-import { keptKeysFile } from "../../../platform/host/fleet-directory.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
+import { ignoreMissing, UsageError } from "#lib/errors.ts";
+import { keptKeysFile } from "#platform/host/fleet-directory.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
 import { type KeyList, readKeyList } from "../contract/key-list.ts";
 
 /** Reads the trusted keys, if any. Throws for a damaged file, because a board without keys accepts any keys. */

@@ -1,11 +1,11 @@
 /** The files of a key that signs releases. */
 import * as fs from "node:fs";
 import { stat } from "node:fs/promises";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { readUserFile } from "../../../lib/read-user-file.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
-import { requireNewFile } from "../../../platform/host/new-file.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { readUserFile } from "#lib/read-user-file.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
+import { requireNewFile } from "#platform/host/new-file.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
 import { generateKey, type PublicKey, parsePublicKey, parseSecretKey, type SecretKey } from "../board/minisign.ts";
 
 const keyBytesMax = 4_096;

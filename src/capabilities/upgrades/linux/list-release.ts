@@ -3,10 +3,10 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { isVersion } from "../../../api/release-version.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { readLargeFile } from "../../../platform/host/large-files.ts";
+import { isVersion } from "#api/release-version.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { readLargeFile } from "#platform/host/large-files.ts";
 import { type SecretKey, signContent } from "../board/minisign.ts";
 import { parseReleaseList } from "../board/verify-release.ts";
 import {

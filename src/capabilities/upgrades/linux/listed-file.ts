@@ -1,8 +1,8 @@
 /** Compares a file with its entry in a release's signed list. */
 import { createHash } from "node:crypto";
 import { stat } from "node:fs/promises";
-import { TerminalError } from "../../../lib/errors.ts";
-import { readLargeFile } from "../../../platform/host/large-files.ts";
+import { TerminalError } from "#lib/errors.ts";
+import { readLargeFile } from "#platform/host/large-files.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";
 
 /** Throws `TerminalError` unless the file's size and hash match. `onChunk` gets the bytes before that is known. */

@@ -2,19 +2,19 @@
 
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
-import { openPackagedRelease } from "../../../platform/host/packaged-release.ts";
+import type { FileUpload, SentFile } from "#capabilities/images/contract/file-upload.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
+import { UsageError } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
+import { openPackagedRelease } from "#platform/host/packaged-release.ts";
 import {
   checkReleaseFile,
   findReleaseSource,
   type ReleaseSource,
   readSmallFile,
-} from "../../../platform/host/release-source.ts";
-import { explainFullScratch, makeScratch } from "../../../platform/host/scratch-directory.ts";
-import type { FileUpload, SentFile } from "../../images/contract/file-upload.ts";
+} from "#platform/host/release-source.ts";
+import { explainFullScratch, makeScratch } from "#platform/host/scratch-directory.ts";
 import { parsePublicKey, signContent } from "../board/minisign.ts";
 import { parseReleaseList, verifyRelease } from "../board/verify-release.ts";
 import type { OpenedRelease } from "../cli/upgrade-actions.ts";

@@ -2,10 +2,10 @@
 import { existsSync } from "node:fs";
 import { link, mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
-import { kubeDirectory } from "../../../platform/host/clients/saved-kubeconfigs.ts";
-import { randomHex } from "../../../platform/host/secure-random.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
+import { kubeDirectory } from "#platform/host/clients/saved-kubeconfigs.ts";
+import { randomHex } from "#platform/host/secure-random.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
 import { formatPublicFile, generateKey, type SecretKey } from "../board/minisign.ts";
 import type { OwnerKey } from "../contract/owner-key.ts";
 import { readPublicKey, readSecretKey } from "./key-files.ts";

@@ -12,12 +12,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import {
-  listed,
-  programText,
-  StartedBoard,
-} from "../../../../test/support/capabilities/upgrades/linux/started-board.ts";
-import { TerminalError } from "../../../lib/errors.ts";
+import { TerminalError } from "#lib/errors.ts";
+import { listed, programText, StartedBoard } from "#test/support/capabilities/upgrades/linux/started-board.ts";
 import { findProgramSlots } from "./find-program-slots.ts";
 
 let scratch: string;

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { brambleCommand } from "../../../../test/support/cli/bramble-command.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
 import { writeNewKey } from "./key-files.ts";
 import { writeReleaseLists } from "./list-release.ts";
 import { signRelease } from "./sign-release.ts";

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, 
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { makePod, makeVolume } from "../../../../test/support/client/objects.ts";
+import { makePod, makeVolume } from "#test/support/client/objects.ts";
 import { listDataPaths } from "../board/data-paths.ts";
 import { SlotOverlays } from "./slot-overlays.ts";
 

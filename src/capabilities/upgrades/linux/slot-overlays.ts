@@ -2,9 +2,9 @@
 
 import { lstat, mkdir, readdir, readFile, realpath, rename, rm } from "node:fs/promises";
 import { join, matchesGlob, resolve } from "node:path";
-import { ignoreMissingPath, messageOf } from "../../../lib/errors.ts";
-import { isWithin } from "../../../lib/is-within.ts";
-import { syncDirectory } from "../../../platform/host/write-durably.ts";
+import { ignoreMissingPath, messageOf } from "#lib/errors.ts";
+import { isWithin } from "#lib/is-within.ts";
+import { syncDirectory } from "#platform/host/write-durably.ts";
 import type { DataPath } from "../board/data-paths.ts";
 import { otherSlot, type SlotName } from "./system-state.ts";
 

@@ -1,7 +1,7 @@
 /** Installs a RAUC bundle that is named in the owner's signed release list. */
 import { open, rm, writeFile } from "node:fs/promises";
-import { OperationalError, TerminalError } from "../../../lib/errors.ts";
-import { CommandError, runCommand, runLongCommand } from "../../../platform/host/run-command.ts";
+import { OperationalError, TerminalError } from "#lib/errors.ts";
+import { CommandError, runCommand, runLongCommand } from "#platform/host/run-command.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";
 import { requireListedFile } from "./listed-file.ts";
 import { keyringPath, type SystemDescription } from "./system-files.ts";

@@ -3,10 +3,10 @@
 import { existsSync, readFileSync, readlinkSync } from "node:fs";
 import { readFile, rm, statfs } from "node:fs/promises";
 import { uptime } from "node:os";
-import { OperationalError } from "../../../lib/errors.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import { runLongCommand } from "../../../platform/host/run-command.ts";
-import { syncDirectory, writeDurably } from "../../../platform/host/write-durably.ts";
+import { OperationalError } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { syncDirectory, writeDurably } from "#platform/host/write-durably.ts";
 import type { DataPath } from "../board/data-paths.ts";
 import type { FoundSlots, Installed, Slots } from "../board/ports.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";

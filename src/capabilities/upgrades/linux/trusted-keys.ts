@@ -1,5 +1,5 @@
 /** Reads and writes the key files for `bramble upgrade trust`. */
-import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { signContent } from "../board/minisign.ts";
 import { readKeptKeys, writeKeptKeys } from "./kept-keys.ts";
 import { readSecretKey } from "./key-files.ts";

@@ -2,7 +2,7 @@ import { createReadStream, createWriteStream } from "node:fs";
 import { rm } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
-import { withFreedBuffers } from "../../../platform/host/large-files.ts";
+import { withFreedBuffers } from "#platform/host/large-files.ts";
 
 /** Unpacks gzip into `path`, which is removed on disposal. Only the result is signed, so its size is limited. */
 export async function unpackBlob(blob: string, path: string, bytesMax: number, signal: AbortSignal) {

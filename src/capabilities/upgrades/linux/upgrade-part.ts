@@ -2,14 +2,14 @@
 
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { makeSpaceService, podsService } from "../../../agent/agent-services.ts";
-import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import { Lazy } from "../../../lib/lazy.ts";
-import { optional } from "../../../lib/parts/part-service.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
-import { keptKeysFile } from "../../../platform/host/fleet-directory.ts";
-import { findBlobService } from "../../images/contract/blob-service.ts";
-import { restartQuestionService } from "../../rollouts/contract/busy/restart-question.ts";
+import { makeSpaceService, podsService } from "#agent/agent-services.ts";
+import { findBlobService } from "#capabilities/images/contract/blob-service.ts";
+import { restartQuestionService } from "#capabilities/rollouts/contract/busy/restart-question.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { optional } from "#lib/parts/part-service.ts";
+import { definePart } from "#platform/board/board-part.ts";
+import { keptKeysFile } from "#platform/host/fleet-directory.ts";
 
 const orderKinds = ["Upgrade", "ReleaseTrust", "Reboot"];
 /** How often the board looks whether `bramble upgrade trust --local` has replaced its keys. */

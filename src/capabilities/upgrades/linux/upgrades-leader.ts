@@ -1,7 +1,7 @@
 /** Connects the controller of upgrades and reboots to the voters. */
 
-import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
-import type { Leader } from "../../../platform/board/leader.ts";
+import type { ControllerExtension } from "#controllers/controller-extension.ts";
+import type { Leader } from "#platform/board/leader.ts";
 import { mayBeOnTrial } from "../contract/board-report.ts";
 import type { Voter } from "../contract/fleet-state.ts";
 import { type UpgradePorts, upgradeController } from "../leader/reconcile.ts";

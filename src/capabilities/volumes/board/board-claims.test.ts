@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from "vitest";
-import { agentBench } from "../../../../test/support/agent/agent-bench.ts";
+import { agentBench } from "#test/support/agent/agent-bench.ts";
 
 it("counts every volume as used until the engine has answered", async () => {
   const { board, engine, advanceUntil } = await agentBench();

@@ -5,15 +5,11 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ageTrash } from "../../../../test/support/capabilities/volumes/board/age-trash.ts";
-import {
-  VolumeBench,
-  volumeName,
-  volumeOnBoard,
-} from "../../../../test/support/capabilities/volumes/board/volume-bench.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
-import { removeTree } from "../../../platform/host/volumes/remove-tree.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { removeTree } from "#platform/host/volumes/remove-tree.ts";
+import { ageTrash } from "#test/support/capabilities/volumes/board/age-trash.ts";
+import { VolumeBench, volumeName, volumeOnBoard } from "#test/support/capabilities/volumes/board/volume-bench.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { boardDiskCalls } from "../linux/board-disk-calls.ts";
 
 const dayMs = 86_400_000;

@@ -4,13 +4,13 @@
  */
 
 import { dirname, isAbsolute, resolve } from "node:path";
-import { pathExists } from "../../../agent/volumes/path-exists.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { pathExists } from "#agent/volumes/path-exists.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
 import { getCopyPlan } from "../contract/copy-plan.ts";
 import { isAtLeast } from "../contract/position.ts";
 import { hadDirectory } from "../contract/volume-creation.ts";

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { passTime } from "../../../../test/support/lib/pass-time.ts";
-import { label } from "../../../agent/pod/observed-pod.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
 
 const claim = { namespace: "default", name: "data" };
 const logs = { namespace: "default", name: "logs" };

@@ -3,19 +3,19 @@
  * are then crash-consistent.
  */
 
-import type { EventRecorder } from "../../../agent/events/event-recorder.ts";
-import { label, observePod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
-import { execCommand } from "../../../agent/pod/secret-command.ts";
-import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
-import type { BoardPods } from "../../../agent/volumes/claim-driver.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { containersOf } from "../../../api/kinds/pod-state.ts";
-import { claimOfVolume } from "../../../api/pod-claims.ts";
-import { type Clock, delay } from "../../../lib/clock.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { Semaphore } from "../../../lib/semaphore.ts";
-import { untilAborted } from "../../../lib/until-aborted.ts";
+import type { EventRecorder } from "#agent/events/event-recorder.ts";
+import { label, observePod, type PodContainer } from "#agent/pod/observed-pod.ts";
+import { execCommand } from "#agent/pod/secret-command.ts";
+import type { RuntimeContainer } from "#agent/ports/runtime.ts";
+import type { BoardPods } from "#agent/volumes/claim-driver.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf } from "#api/kinds/pod-state.ts";
+import { claimOfVolume } from "#api/pod-claims.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import { parseCopyHooks } from "../contract/copy-hooks.ts";
 import { leadsToData, mountsData } from "../contract/mounted-data.ts";
 import type { DataToPause } from "../contract/volume-access.ts";

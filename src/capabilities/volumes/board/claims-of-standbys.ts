@@ -1,8 +1,8 @@
 /** Connects the board's standbys with its copies, whose code is loaded only when the board has some. */
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { Feed, Latest } from "../../../lib/feed.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { Feed, Latest } from "#lib/feed.ts";
+import { sameJson } from "#lib/same-json.ts";
 import {
   describeWaitForStandby,
   explainUnusableVolume,

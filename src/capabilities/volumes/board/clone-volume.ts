@@ -1,9 +1,9 @@
 /** Clones: volumes that begin with the data of another one of the same board. */
-import type { Archiver } from "../../../agent/ports/files.ts";
-import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
-import { pathExists } from "../../../agent/volumes/path-exists.ts";
-import { failedMountError } from "../../../agent/volumes/volume-files.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import type { Archiver } from "#agent/ports/files.ts";
+import { makeDirectory, siblingPath } from "#agent/volumes/make-path.ts";
+import { pathExists } from "#agent/volumes/path-exists.ts";
+import { failedMountError } from "#agent/volumes/volume-files.ts";
+import { messageOf } from "#lib/errors.ts";
 import { incomingPrefix } from "../contract/directory-names.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
 

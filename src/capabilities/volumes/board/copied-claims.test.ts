@@ -1,10 +1,10 @@
 /** When the pod of a claim with copies may start. */
 import { mkdir, readdir } from "node:fs/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { passTimeUntil } from "../../../../test/support/lib/pass-time.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTimeUntil } from "#test/support/lib/pass-time.ts";
 import type { CopyPlan } from "../contract/copy-plan.ts";
 
 let bench: AgentBench;

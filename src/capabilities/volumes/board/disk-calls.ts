@@ -1,4 +1,4 @@
-import type { DiskSpace } from "../../../agent/ports/machine.ts";
+import type { DiskSpace } from "#agent/ports/machine.ts";
 
 /** The port for operations on whole volume directories. */
 export interface DiskCalls {

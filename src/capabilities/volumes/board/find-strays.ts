@@ -2,10 +2,10 @@
 
 import { unlink } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { listDirectory } from "../../../agent/volumes/path-exists.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { contentVersion } from "../../../lib/content-version.ts";
+import { listDirectory } from "#agent/volumes/path-exists.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import { getCopyPlan, hasUnreadablePlan, oldDataName } from "../contract/copy-plan.ts";
 import { copyPrefix, incomingPrefix, provisionedName, replacedPrefix } from "../contract/directory-names.ts";
 import { beginWithAnnotation } from "../contract/volume-names.ts";

@@ -1,12 +1,12 @@
 /** Makes a folder of release 0.9.0 the directory of its board's claim. It is renamed, so running containers keep it. */
 import { chmod, lstat, readlink, rename, symlink, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { makeDirectories, siblingPath } from "../../../agent/volumes/make-path.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { formerFolderOfNamespace } from "../../../api/rules/volumes/former-folders.ts";
-import { ownBoardLabel, perBoardVolumeOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { ignoreMissingPath } from "../../../lib/errors.ts";
+import { makeDirectories, siblingPath } from "#agent/volumes/make-path.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { formerFolderOfNamespace } from "#api/rules/volumes/former-folders.ts";
+import { ownBoardLabel, perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { ignoreMissingPath } from "#lib/errors.ts";
 import { provisionedName } from "../contract/directory-names.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 

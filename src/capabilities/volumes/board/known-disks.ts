@@ -2,10 +2,10 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { makeDirectories } from "../../../agent/volumes/make-path.ts";
-import { pathExists } from "../../../agent/volumes/path-exists.ts";
-import { parseJsonOrUndefined } from "../../../lib/parse-json.ts";
-import { Semaphore } from "../../../lib/semaphore.ts";
+import { makeDirectories } from "#agent/volumes/make-path.ts";
+import { pathExists } from "#agent/volumes/path-exists.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 
 /** A stored list of the board's volume disks. A disk stays listed without volumes: it may still have trash. */

@@ -1,7 +1,7 @@
 /** The directories of this board's own volumes, which outlive pods. */
 import { basename, dirname, join } from "node:path";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { localProvisioner } from "../../../api/volume-names.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { localProvisioner } from "#api/volume-names.ts";
 import { provisionedName } from "../contract/directory-names.ts";
 import type { VolumePlace } from "../contract/volume-access.ts";
 import { provisionedByAnnotation } from "../contract/volume-names.ts";

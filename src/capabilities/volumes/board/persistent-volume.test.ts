@@ -2,15 +2,15 @@ import { mkdir, mkdtemp, readdir, readFile, realpath, rm, writeFile } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { podObject, TestMounts } from "../../../../test/support/agent/test-board.ts";
-import { testClaims, testDirectories } from "../../../../test/support/capabilities/volumes/board/test-directories.ts";
-import type { Archiver } from "../../../agent/ports/files.ts";
-import { viewSlice } from "../../../agent/slice/slice-view.ts";
-import { prepareVolume } from "../../../agent/volumes/prepare-volume.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
-import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
-import { sliceKey } from "../../../protocol/board-link.ts";
+import type { Archiver } from "#agent/ports/files.ts";
+import { viewSlice } from "#agent/slice/slice-view.ts";
+import { prepareVolume } from "#agent/volumes/prepare-volume.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
+import { sliceKey } from "#protocol/board-link.ts";
+import { podObject, TestMounts } from "#test/support/agent/test-board.ts";
+import { testClaims, testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
 import { boardDiskCalls } from "../linux/board-disk-calls.ts";
 
 const place = { hostAddress: undefined, podAddress: undefined, allocatable: {} };

@@ -1,9 +1,9 @@
 /** A real agent gets the successor of a pod that is slow to shut down. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { label } from "../../../agent/pod/observed-pod.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 
 const claimName = { namespace: "default", name: "data" };
 let bench: AgentBench;

@@ -2,11 +2,11 @@
  * Keeps a pod off a claim while an earlier writer is shutting down. A ReplicaSet replaces a deleted or evicted pod
  * at once, whatever its Deployment's strategy, and two servers on the same files destroy a database. Pure.
  */
-import { workloadOf } from "../../../agent/pod/observed-pod.ts";
-import { StepError } from "../../../agent/pod/step-error.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { containersOf } from "../../../api/kinds/pod-state.ts";
-import { listWrittenData } from "../../../api/rules/one-writer.ts";
+import { workloadOf } from "#agent/pod/observed-pod.ts";
+import { StepError } from "#agent/pod/step-error.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf } from "#api/kinds/pod-state.ts";
+import { listWrittenData } from "#api/rules/one-writer.ts";
 
 /** A pod that has a volume, or waits for it. */
 export interface VolumeUser {

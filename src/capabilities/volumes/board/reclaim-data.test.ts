@@ -2,10 +2,10 @@ import { globSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
-import { TestMounts } from "../../../../test/support/agent/test-board.ts";
-import { testDirectories } from "../../../../test/support/capabilities/volumes/board/test-directories.ts";
-import { persistentVolumeSchema } from "../../../api/kinds/persistent-volume.ts";
-import { tarArchiver } from "../../../platform/host/volumes/tar-archiver.ts";
+import { persistentVolumeSchema } from "#api/kinds/persistent-volume.ts";
+import { tarArchiver } from "#platform/host/volumes/tar-archiver.ts";
+import { TestMounts } from "#test/support/agent/test-board.ts";
+import { testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
 import { boardDiskCalls } from "../linux/board-disk-calls.ts";
 import { reclaimData } from "./reclaim-data.ts";
 

@@ -2,10 +2,10 @@
 
 import { readdir, realpath, rmdir } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
-import { makeDirectories } from "../../../agent/volumes/make-path.ts";
-import { pathExists } from "../../../agent/volumes/path-exists.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { reclaimActionOf } from "../../../api/rules/volumes/reclaiming.ts";
+import { makeDirectories } from "#agent/volumes/make-path.ts";
+import { pathExists } from "#agent/volumes/path-exists.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { reclaimActionOf } from "#api/rules/volumes/reclaiming.ts";
 import { type PersistentVolumeContext, preparePersistentVolume } from "./persistent-volume.ts";
 import { type TrashFilesContext, trashCollectedFiles, trashFiles } from "./trash/trash-files.ts";
 

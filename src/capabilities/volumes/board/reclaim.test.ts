@@ -2,12 +2,12 @@ import { existsSync, globSync } from "node:fs";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject, type TestBoard } from "../../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { passTime } from "../../../../test/support/lib/pass-time.ts";
-import type { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import type { SimulatedRuntime } from "../../demo/board/simulated-runtime.ts";
+import type { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject, type TestBoard } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import type { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 
 describe("a board's agent", () => {
   let bench: AgentBench;

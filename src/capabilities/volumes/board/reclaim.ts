@@ -1,12 +1,12 @@
 /** Reclaims the directories of deleted volumes once no pod of the board uses them. */
 
 import { dirname } from "node:path";
-import type { AgentContext } from "../../../agent/agent-context.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { boardsToReclaim } from "../../../api/rules/volumes/reclaiming.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { withDiskRemedy } from "../../../lib/disk-faults.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { boardsToReclaim } from "#api/rules/volumes/reclaiming.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import { messageOf } from "#lib/errors.ts";
 import { findProvisionedDirectory } from "./own-directory.ts";
 import type { TrashFilesContext } from "./trash/trash-files.ts";
 

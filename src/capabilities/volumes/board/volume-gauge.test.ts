@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { makeVolume } from "../../../../test/support/client/objects.ts";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
+import { makeVolume } from "#test/support/client/objects.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { VolumeGauge } from "./volume-gauge.ts";
 
 it("counts a volume's files only when its disk has changed enough, and seldom if that takes long", async () => {

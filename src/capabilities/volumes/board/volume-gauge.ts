@@ -1,10 +1,10 @@
 /** Measures the usage of the board's persistent volumes. Files are counted only after the disk has changed enough. */
 
-import type { DiskSpace, DiskUse } from "../../../agent/ports/machine.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { quantityValue } from "../../../api/meta/quantity.ts";
-import { type Clock, endsWithin } from "../../../lib/clock.ts";
-import type { VolumeUse } from "../../../protocol/telemetry/carriers.ts";
+import type { DiskSpace, DiskUse } from "#agent/ports/machine.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { quantityValue } from "#api/meta/quantity.ts";
+import { type Clock, endsWithin } from "#lib/clock.ts";
+import type { VolumeUse } from "#protocol/telemetry/carriers.ts";
 import { findProvisionedDirectory } from "./own-directory.ts";
 
 export interface VolumeGaugeOptions {

@@ -1,9 +1,9 @@
 /** The file beside a volume's directory. It records that the directory has existed, and which volume owns it. */
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
-import { siblingPath } from "../../../agent/volumes/make-path.ts";
-import { hasErrorCode } from "../../../lib/errors.ts";
-import { parseJsonOrUndefined } from "../../../lib/parse-json.ts";
+import { siblingPath } from "#agent/volumes/make-path.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
 import { volumeOriginSchema } from "../contract/volume-origin.ts";
 
 export const markerPrefix = ".marker-";

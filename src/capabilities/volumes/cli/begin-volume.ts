@@ -1,11 +1,11 @@
 /** `bramble volume start-empty`: gives an empty directory to a volume whose data is missing. */
 
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { list, requireReady } from "../../../api/typed-requests.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { list, requireReady } from "#api/typed-requests.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
 import { listPodsUsingClaims } from "../contract/claim-pods.ts";
 import { describeSplitClaimGroup } from "../contract/claim-siblings.ts";

@@ -1,9 +1,9 @@
 /** `bramble volume trash restore` and `bramble volume adopt`: turn a directory on a board into a claim. */
 
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { UsageError } from "#lib/errors.ts";
 import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
 import {
   createFromDirectory,

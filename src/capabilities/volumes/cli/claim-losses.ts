@@ -1,10 +1,10 @@
 /** Shows for each claim, writable hostPath and backlog of an MqttBridge which data would be lost with its board. */
 
-import { shortDuration } from "../../../api/printing.ts";
-import { textTable } from "../../../cli/output.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { describeBacklog, describeDataLoss } from "../../../protocol/telemetry/data-losses.ts";
-import type { ClaimOverview, Overview } from "../../../protocol/telemetry/overview.ts";
+import { shortDuration } from "#api/printing.ts";
+import { textTable } from "#cli/output.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { describeBacklog, describeDataLoss } from "#protocol/telemetry/data-losses.ts";
+import type { ClaimOverview, Overview } from "#protocol/telemetry/overview.ts";
 
 /** Returns the table of `bramble volume status`, or undefined if no data is on a board. */
 export function formatDataLossTable({

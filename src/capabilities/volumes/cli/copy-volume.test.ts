@@ -1,8 +1,8 @@
 import { beforeEach, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import type { ApiTransport } from "../../../api/exchange.ts";
-import { overviewPath } from "../../../protocol/telemetry/overview.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { overviewPath } from "#protocol/telemetry/overview.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import type { ArchiveRequest } from "../contract/archive-transfer.ts";
 import { type CopyPlan, copyPlanAnnotation, createInitialPlan } from "../contract/copy-plan.ts";
 import { copyReportsAnnotation } from "../contract/volume-names.ts";

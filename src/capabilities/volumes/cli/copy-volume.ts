@@ -1,16 +1,13 @@
 /** `bramble volume`: transfers the data of claims as archives between boards and files, while the pods are stopped. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../api/kinds/persistent-volume-claim.ts";
-import { annotate, askEveryMs, list, read, requireReady } from "../../../api/typed-requests.ts";
-import { selectedNodeAnnotation } from "../../../api/volume-names.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { annotate, askEveryMs, list, read, requireReady } from "#api/typed-requests.ts";
+import { selectedNodeAnnotation } from "#api/volume-names.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { isRefusal, readVolumeAndBoard, retryUntilReady } from "../contract/claim-operations.ts";

@@ -1,11 +1,11 @@
 /** Keeps commands from taking a stray directory away from a pod that uses it. */
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import { claimsOfPod } from "../../../api/pod-claims.ts";
-import { hasMountedVolumes } from "../../../api/rules/volumes/host-path-boards.ts";
-import { find, list, type RequestSession } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { hasMountedVolumes } from "#api/rules/volumes/host-path-boards.ts";
+import { find, list, type RequestSession } from "#api/typed-requests.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { OnBoard } from "./loose-directories.ts";
 
 /** Throws `UsageError` if a pod uses the directory. Looks at the pods too, as boards before 0.8.0 do not report that. */

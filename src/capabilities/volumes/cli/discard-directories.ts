@@ -1,11 +1,11 @@
 /** `bramble volume trash empty` and `bramble volume discard`: annotates the boards' Nodes, and waits. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { askEveryMs, find, patch, read, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { askEveryMs, find, patch, read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import { isAtLeast } from "../contract/position.ts";
 import { warnOfFullTrash } from "../contract/trash-space.ts";
 import { discardAnnotation } from "../contract/volume-names.ts";

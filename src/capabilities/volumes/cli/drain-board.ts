@@ -1,20 +1,20 @@
 /** `bramble drain`: orders the drain of a board, and watches it (`docs/design/drains.md`). */
 
-import { type DrainChoices, describeDrainObstacles, planDrain } from "../../../api/drain-plan.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import type { DrainOrder, DrainStatus } from "../../../api/kinds/node-drain.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { storageClassResource } from "../../../api/kinds/storage/storage-class.ts";
-import { orderDrain, readDrain } from "../../../api/order-drain.ts";
-import { workloadResources } from "../../../api/rules/workload-kinds.ts";
-import type { Workload } from "../../../api/rules/workload-template.ts";
-import { list, read, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { setSchedulable } from "../../../cli/objects/cordon-command.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { type DrainChoices, describeDrainObstacles, planDrain } from "#api/drain-plan.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { DrainOrder, DrainStatus } from "#api/kinds/node-drain.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import { orderDrain, readDrain } from "#api/order-drain.ts";
+import { workloadResources } from "#api/rules/workload-kinds.ts";
+import type { Workload } from "#api/rules/workload-template.ts";
+import { list, read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { setSchedulable } from "#cli/objects/cordon-command.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { boardOf, type FleetState } from "../contract/moves/fleet-state.ts";
 import type { OtherData } from "../contract/volume-additions.ts";

@@ -1,10 +1,10 @@
 /** Registers `bramble drain`. */
 
 import { type Command, Option } from "commander";
-import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { type Flags, graceOption, sessionOpener } from "../../../cli/objects/object-options.ts";
-import { optionalDuration } from "../../../cli/objects/object-values.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
+import type { CliActions, CliContext } from "#cli/cli-actions.ts";
+import { type Flags, graceOption, sessionOpener } from "#cli/objects/object-options.ts";
+import { optionalDuration } from "#cli/objects/object-values.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
 import type { OtherData } from "../contract/volume-additions.ts";
 import { type DrainFlags, drainBoard } from "./drain-board.ts";
 import type { VolumeActions } from "./volume-actions.ts";

@@ -1,8 +1,8 @@
 /** Registers `bramble volume files`. */
 import type { Command } from "commander";
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
-import { formatOption, type OutputFormat } from "../../../cli/output.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import { type Flags, namespacedCommand, type Open } from "#cli/objects/object-options.ts";
+import { formatOption, type OutputFormat } from "#cli/output.ts";
 import type { FilesSession } from "./run-files-commands.ts";
 import type { VolumeActions } from "./volume-actions.ts";
 

@@ -1,13 +1,13 @@
 /** `bramble volume adopt` for a volume's own directory: goes on with data that is behind. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { find, list, requireReady } from "../../../api/typed-requests.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { find, list, requireReady } from "#api/typed-requests.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
 import { giveClaimsDirectories } from "../contract/give-directories.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
 

@@ -3,16 +3,16 @@
  * which would drop the order, and for users whose rights cover only some of what the leader might do.
  */
 
-import { ApiError } from "../../../api/api-error.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { DrainOrder, DrainStatus } from "../../../api/kinds/node-drain.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../api/kinds/volume-move.ts";
-import { askEveryMs, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { isConflict } from "../../../client/refusal.ts";
-import { Interruption } from "../../../lib/errors.ts";
-import { Stopwatch } from "../../../lib/stopwatch.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { DrainOrder, DrainStatus } from "#api/kinds/node-drain.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "#api/kinds/volume-move.ts";
+import { askEveryMs, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { isConflict } from "#client/refusal.ts";
+import { Interruption } from "#lib/errors.ts";
+import { Stopwatch } from "#lib/stopwatch.ts";
 import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { type FleetState, findNode, findVolume } from "../contract/moves/fleet-state.ts";
 import { readMove } from "../contract/moves/move-obstacles.ts";

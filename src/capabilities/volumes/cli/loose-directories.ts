@@ -1,17 +1,17 @@
 /** Lists and finds the directories that are in the boards' trash, or that belong to no volume. */
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { shortDuration } from "../../../api/printing.ts";
-import { askEveryMs, list } from "../../../api/typed-requests.ts";
-import { boardLabel, localVolumeFinalizer } from "../../../api/volume-names.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { textTable } from "../../../cli/output.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { poll } from "../../../lib/poll.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { shortDuration } from "#api/printing.ts";
+import { askEveryMs, list } from "#api/typed-requests.ts";
+import { boardLabel, localVolumeFinalizer } from "#api/volume-names.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { textTable } from "#cli/output.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { poll } from "#lib/poll.ts";
 import { findStrayDirectories } from "../contract/stray-directories.ts";
 import { findApplicationOfOrigin } from "../contract/volume-origin.ts";
 import {

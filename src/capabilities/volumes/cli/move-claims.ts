@@ -1,20 +1,17 @@
 /** `bramble volume move`: orders the move of a claim's volume, and watches it (`docs/design/drains.md`). */
 
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { storageClassResource } from "../../../api/kinds/storage/storage-class.ts";
-import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../api/kinds/volume-move.ts";
-import { objectPath } from "../../../api/resource-path.ts";
-import { workloadResources } from "../../../api/rules/workload-kinds.ts";
-import { askEveryMs, list, patch, read, requireReady, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "#api/kinds/volume-move.ts";
+import { objectPath } from "#api/resource-path.ts";
+import { workloadResources } from "#api/rules/workload-kinds.ts";
+import { askEveryMs, list, patch, read, requireReady, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { readVolumeAndBoard, type VolumeFlags } from "../contract/claim-operations.ts";
 import { findTiedClaims, type PlacedClaim } from "../contract/claim-siblings.ts";

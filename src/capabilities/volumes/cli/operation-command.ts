@@ -1,9 +1,9 @@
 /** `bramble volume operation`: watches the leader's operation on a claim, lets it go on, or undoes it. */
 
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { find } from "../../../api/typed-requests.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { find } from "#api/typed-requests.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
 import { describeHold } from "../contract/operations/claim-holds.ts";
 import { followOperation } from "../contract/operations/follow-operation.ts";
 import { watchLeader } from "../contract/operations/operation-runners.ts";

@@ -1,9 +1,9 @@
 /** `bramble volume promote`: shows the data loss, asks for a confirmation, and promotes the copies of a pod. */
 
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { listCompleteCopies } from "../../../protocol/telemetry/data-losses.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
+import { listCompleteCopies } from "#protocol/telemetry/data-losses.ts";
 import type { ClaimName } from "../contract/claim-groups.ts";
 import { isBackupNewer, type PromotionOptions, preparePromotion } from "../contract/prepare-promotion.ts";
 import { readOverview } from "../contract/volume-requests.ts";

@@ -1,14 +1,11 @@
 /** Returns all claims that were kept before one update together, so that their pods never start with a mixture. */
 
-import { nodeResource } from "../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../api/kinds/persistent-volume-claim.ts";
-import { find, list, requireReady } from "../../../api/typed-requests.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { find, list, requireReady } from "#api/typed-requests.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
 import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
 import { findTiedClaims } from "../contract/claim-siblings.ts";

@@ -1,7 +1,7 @@
 /** Lists the volumes that serve no claim, for `bramble volume status`. */
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { list, type RequestSession } from "../../../api/typed-requests.ts";
-import { textTable } from "../../../cli/output.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { list, type RequestSession } from "#api/typed-requests.ts";
+import { textTable } from "#cli/output.ts";
 import { isTakenAlong } from "../contract/moves/board-volumes.ts";
 import { boardOf } from "../contract/moves/fleet-state.ts";
 import { ignoreForbidden } from "./local-orders.ts";

@@ -1,20 +1,20 @@
 /** What the commands of `bramble volume files` do and print. */
 
 import { basename } from "node:path";
-import { apiPath } from "../../../api/api-path.ts";
-import { shortDuration } from "../../../api/printing.ts";
-import { findObject } from "../../../api/requests/plain-objects.ts";
-import { findApplication } from "../../../api/rules/applications/read-applications.ts";
-import { httpStatus, ignoreStatus, type SendRequest } from "../../../api/send-request.ts";
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import { chooseOnlyClaim } from "../../../cli/objects/application-claim.ts";
-import type { Flags } from "../../../cli/objects/object-options.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { type OutputFormat, textTable } from "../../../cli/output.ts";
-import { ProgressBar } from "../../../cli/progress-bar.ts";
-import { byteText } from "../../../lib/byte-text.ts";
-import { hasErrorCode, UsageError } from "../../../lib/errors.ts";
-import { quoteForShell } from "../../../lib/quote-for-shell.ts";
+import { apiPath } from "#api/api-path.ts";
+import { shortDuration } from "#api/printing.ts";
+import { findObject } from "#api/requests/plain-objects.ts";
+import { findApplication } from "#api/rules/applications/read-applications.ts";
+import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import type { CliContext } from "#cli/cli-actions.ts";
+import { chooseOnlyClaim } from "#cli/objects/application-claim.ts";
+import type { Flags } from "#cli/objects/object-options.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { type OutputFormat, textTable } from "#cli/output.ts";
+import { ProgressBar } from "#cli/progress-bar.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { hasErrorCode, UsageError } from "#lib/errors.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
 import type { ClaimName } from "../contract/claim-groups.ts";
 import { ClaimFiles } from "../contract/files/claim-files.ts";
 import type { FileEntry, FileNoteOf } from "../contract/files/file-messages.ts";

@@ -1,19 +1,16 @@
 /** The volumes of a board that `bramble boards remove` cuts off: its own claims are deleted, and the others move first. */
 
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../api/kinds/persistent-volume-claim.ts";
-import { objectPath } from "../../../api/resource-path.ts";
-import { ownBoardLabel } from "../../../api/rules/volumes/per-board-claims.ts";
-import { find, ignoreNotFound, list } from "../../../api/typed-requests.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import type { CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
-import { setSchedulable } from "../../../cli/objects/cordon-command.ts";
-import { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { objectPath } from "#api/resource-path.ts";
+import { ownBoardLabel } from "#api/rules/volumes/per-board-claims.ts";
+import { find, ignoreNotFound, list } from "#api/typed-requests.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { CliContext, FleetConnection } from "#cli/cli-actions.ts";
+import { setSchedulable } from "#cli/objects/cordon-command.ts";
+import { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { getCopyPlan } from "../contract/copy-plan.ts";
 import type { OtherData } from "../contract/volume-additions.ts";

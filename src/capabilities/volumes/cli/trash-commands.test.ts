@@ -4,9 +4,9 @@
  */
 
 import { beforeEach, expect, it } from "vitest";
-import { administrator, type Loose, TestApi } from "../../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { createInitialPlan } from "../contract/copy-plan.ts";
 import { serializeClaimMetadata } from "../contract/volume-origin.ts";
 

@@ -1,11 +1,11 @@
 /** Registers the `bramble volume` commands for data without a claim, and for claims without their data. */
 
 import type { Command } from "commander";
-import { parseApplications } from "../../../cli/objects/application-words.ts";
-import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { addConnectionOptions } from "../../../cli/shared-options.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { parseApplications } from "#cli/objects/application-words.ts";
+import { type Flags, namespacedCommand, type Open } from "#cli/objects/object-options.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { forceText } from "../contract/claim-pods.ts";
 import type { ApplicationRecoveries, OtherData } from "../contract/volume-additions.ts";

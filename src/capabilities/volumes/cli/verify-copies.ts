@@ -1,11 +1,11 @@
 /** `bramble volume verify`: each keeper compares its copy with the volume and repairs it. Prints the findings. */
-import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { askEveryMs, list, read, requireReady, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { ApiClient } from "../../../client/api-client.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { askEveryMs, list, read, requireReady, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
 import { type BoundClaim, findTiedClaims } from "../contract/claim-siblings.ts";
 import { getCopyPlan, requireReadablePlan } from "../contract/copy-plan.ts";

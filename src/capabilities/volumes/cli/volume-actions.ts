@@ -1,6 +1,6 @@
 /** The actions behind `bramble volume`. */
 
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
 import type { ArchiveRequest } from "../contract/archive-transfer.ts";
 import type { OpenFilesSocket } from "../contract/files/claim-files.ts";
 

@@ -1,13 +1,13 @@
 /** Registers `bramble volume`. */
 
 import type { Command } from "commander";
-import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { acceptApplicationAsClaim } from "../../../cli/objects/application-claim.ts";
-import { type Flags, namespacedCommand, sessionOpener } from "../../../cli/objects/object-options.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { selectOverview, withNamespaceFallback } from "../../../cli/objects/with-share.ts";
-import { formatMegabytes } from "../../../lib/byte-text.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
+import { acceptApplicationAsClaim } from "#cli/objects/application-claim.ts";
+import { type Flags, namespacedCommand, sessionOpener } from "#cli/objects/object-options.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { selectOverview, withNamespaceFallback } from "#cli/objects/with-share.ts";
+import { formatMegabytes } from "#lib/byte-text.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { ArchiveRequest, TransferArchive } from "../contract/archive-transfer.ts";
 import { forceText } from "../contract/claim-pods.ts";
 import type { ApplicationRecoveries, OtherData } from "../contract/volume-additions.ts";

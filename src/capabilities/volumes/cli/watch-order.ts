@@ -1,9 +1,9 @@
 /** Follows the status of a drain or a move, and prints each of its steps once. */
-import type { DrainStatus } from "../../../api/kinds/node-drain.ts";
-import type { MoveStatus } from "../../../api/kinds/volume-move.ts";
-import { askEveryMs, type RequestSession, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
+import type { DrainStatus } from "#api/kinds/node-drain.ts";
+import type { MoveStatus } from "#api/kinds/volume-move.ts";
+import { askEveryMs, type RequestSession, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 
 export interface WatchedOrder<Status> {
   /** `drain` or `move`, for messages. */

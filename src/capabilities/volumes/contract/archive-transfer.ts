@@ -1,6 +1,6 @@
 /** Transfers of volumes as archives, which commands and the leader make. */
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { messageOf } from "#lib/errors.ts";
 import { retryUntilReady } from "./claim-operations.ts";
 
 /** A transfer of a PersistentVolume's archive between two boards, or between a board and a file of this machine. */

@@ -1,28 +1,17 @@
 /** The steps that give a claim a trashed or stray directory, for commands and for the dashboard. */
 
-import { namespaceResource } from "../../../api/kinds/namespace.ts";
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../api/kinds/persistent-volume-claim.ts";
-import { collectionPath } from "../../../api/resource-path.ts";
-import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
-import {
-  annotate,
-  askEveryMs,
-  find,
-  list,
-  type RequestSession,
-  read,
-  requireReady,
-} from "../../../api/typed-requests.ts";
-import { boardLabel, holdAnnotation, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
-import type { Random } from "../../../lib/random.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { collectionPath } from "#api/resource-path.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { annotate, askEveryMs, find, list, type RequestSession, read, requireReady } from "#api/typed-requests.ts";
+import { boardLabel, holdAnnotation, localProvisioner, localVolumeFinalizer } from "#api/volume-names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
+import type { Random } from "#lib/random.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { ClaimName } from "./claim-groups.ts";
 import { readVolumeAndBoard } from "./claim-operations.ts";
 import { requireReadablePlan } from "./copy-plan.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { makePod } from "../../../../test/support/client/objects.ts";
-import { findClaimTies } from "../../../api/rules/applications/claim-ties.ts";
+import { findClaimTies } from "#api/rules/applications/claim-ties.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { splitIntoClaimGroups } from "./claim-groups.ts";
 
 function podWith(namespace: string, ...claims: string[]) {

@@ -2,10 +2,10 @@
  * Groups claims by their ties (`api/rules/applications/claim-ties.ts`). A claim's *siblings* must be on its board, because
  * the same pods use them. Its *companions* are the other claims of its application, whose data must be from the same moment.
  */
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { type ClaimTies, findClaimTies } from "../../../api/rules/applications/claim-ties.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { type ClaimTies, findClaimTies } from "#api/rules/applications/claim-ties.ts";
+import { memoize } from "#lib/memoize.ts";
 import { getCopyPlan } from "./copy-plan.ts";
 
 export interface ClaimName {

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { ApiError } from "../../../api/api-error.ts";
-import { podSchema } from "../../../api/kinds/pod.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import { seededRandom } from "../../../lib/random.ts";
+import { ApiError } from "#api/api-error.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { seededRandom } from "#lib/random.ts";
 import { requireMovable } from "./claim-operations.ts";
 
 const refusal = "pod web-1 runs only on pi-1";

@@ -1,17 +1,17 @@
 /** The requests and checks for replacing a claim's data, which other capabilities use, too. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
-import { explainUnboundClaim, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { askEveryMs, find, patch, type RequestSession, read } from "../../../api/typed-requests.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { FleetUnreachableError, Interruption, UsageError } from "../../../lib/errors.ts";
-import { retry } from "../../../lib/poll.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { explainUnboundClaim, volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { askEveryMs, find, patch, type RequestSession, read } from "#api/typed-requests.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { FleetUnreachableError, Interruption, UsageError } from "#lib/errors.ts";
+import { retry } from "#lib/poll.ts";
 import { copyPlanAnnotation, copyPlanOrder, createInitialPlan } from "./copy-plan.ts";
 import { type ApplicationPlace, findApplicationOfPod } from "./pod-application.ts";
 import { beginWithAnnotation } from "./volume-names.ts";

@@ -1,14 +1,14 @@
 /** Finds, checks and deletes the pods that use a claim, for moves and operations. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import { claimsOfPod } from "../../../api/pod-claims.ts";
-import { objectPath } from "../../../api/resource-path.ts";
-import { ignoreNotFound, list, type RequestSession, read } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { objectPath } from "#api/resource-path.ts";
+import { ignoreNotFound, list, type RequestSession, read } from "#api/typed-requests.ts";
+import { UsageError } from "#lib/errors.ts";
 import { OptionNeededError, requireMovable, type VolumeFlags } from "./claim-operations.ts";
 
 export const forceText = "also stop pods that no controller starts again, and pods of boards that will not come back";

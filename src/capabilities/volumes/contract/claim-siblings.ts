@@ -1,15 +1,12 @@
 /** Finds the other claims of a claim's pods and of its application, which are promoted and moved with it. */
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import { readClaimTies } from "../../../api/rules/applications/read-claim-ties.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { list, type RequestSession } from "../../../api/typed-requests.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { readClaimTies } from "#api/rules/applications/read-claim-ties.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { list, type RequestSession } from "#api/typed-requests.ts";
+import { boardLabel } from "#api/volume-names.ts";
 import { findSiblingClaimNames } from "./claim-groups.ts";
 
 export interface BoundClaim {

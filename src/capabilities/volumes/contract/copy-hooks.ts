@@ -1,7 +1,7 @@
 /** Commands that a pod's annotations ask for around each copy or backup of its claims. */
 
-import { commandAdvice, parseAnnotatedCommand } from "../../../api/rules/annotated-command.ts";
-import { parseDurationMs } from "../../../lib/duration-text.ts";
+import { commandAdvice, parseAnnotatedCommand } from "#api/rules/annotated-command.ts";
+import { parseDurationMs } from "#lib/duration-text.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "./volume-names.ts";
 
 /** On pods: the container that runs the commands before and after a copy; by default the first. */

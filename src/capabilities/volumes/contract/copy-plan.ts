@@ -4,11 +4,11 @@
  */
 
 import { z } from "zod";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { memoize } from "#lib/memoize.ts";
 import { findContradiction, isTakingOver, stateOf } from "./volume-state.ts";
 
 /** On PersistentVolumes, by the leader: the boards that hold the volume and its copies, as JSON. */

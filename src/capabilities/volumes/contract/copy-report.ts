@@ -1,10 +1,10 @@
 /** A board's report on its copies of volumes. As a Node annotation, it holds only facts that rarely change. */
 
 import { z } from "zod";
-import { positionSchema } from "../../../api/kinds/data-position.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import { positionSchema } from "#api/kinds/data-position.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { defineBoardReport } from "#api/meta/json-annotation.ts";
+import { memoize } from "#lib/memoize.ts";
 import { sitePromotionSchema } from "./copy-plan.ts";
 import { copyReportsAnnotation } from "./volume-names.ts";
 

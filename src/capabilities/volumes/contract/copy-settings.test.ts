@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
 import { getCopySettings } from "./copy-settings.ts";
 
 const claimWith = (annotations: Record<string, string>) =>

@@ -1,12 +1,12 @@
 /** The annotations by which a claim, or its StorageClass for all its claims, asks for copies on other boards. */
 
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { StorageClass } from "../../../api/kinds/storage/storage-class.ts";
-import { ownBoardOf } from "../../../api/rules/volumes/per-board-claims.ts";
-import { storageClassNamed } from "../../../api/rules/volumes/storage-class-name.ts";
-import { type Cause, invalid } from "../../../api/validation/cause.ts";
-import { parseDurationMs } from "../../../lib/duration-text.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
+import { type Cause, invalid } from "#api/validation/cause.ts";
+import { parseDurationMs } from "#lib/duration-text.ts";
 import { getCopyPlan } from "./copy-plan.ts";
 
 export const copiedClassName = "local-copied";

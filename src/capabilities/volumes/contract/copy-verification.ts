@@ -1,7 +1,7 @@
 /** The requests that make a keeper compare its copy with the volume (`docs/design/verified-copies.md`). */
 
-import { lacksFeature } from "../../../api/declared-features.ts";
-import type { Node } from "../../../api/kinds/node.ts";
+import { lacksFeature } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
 import type { CopyPlan } from "./copy-plan.ts";
 import type { ReportedCopy } from "./copy-report.ts";
 

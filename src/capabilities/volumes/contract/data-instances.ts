@@ -1,11 +1,11 @@
 /** Lists all known instances of a claim's data, best first. All advice on which data to go on with comes from here. */
-import type { Position } from "../../../api/kinds/data-position.ts";
-import { isNodeReady, type Node } from "../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { unreachable } from "../../../lib/assert.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { unreachable } from "#lib/assert.ts";
 import type { ClaimName } from "./claim-groups.ts";
 import { getCopyPlan } from "./copy-plan.ts";
 import { readCopyReports } from "./copy-report.ts";

@@ -1,8 +1,8 @@
 /** Shows a voter all pods that use data on boards: those of the API, and those that boards start themselves. */
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../api/resource.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
 import type { ClaimName } from "./claim-groups.ts";
 
 /** Reads from a kind the pods that boards start themselves, which are not in the API. */

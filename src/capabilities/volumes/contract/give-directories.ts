@@ -1,16 +1,10 @@
 /** Orders boards to give volumes a trashed, stray or empty directory, and waits until that is done. */
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import {
-  annotate,
-  askEveryMs,
-  type RequestSession,
-  read,
-  retryUntilVoterAnswers,
-} from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { annotate, askEveryMs, type RequestSession, read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import { runOperation, type WantedOperation } from "./operations/run-operation.ts";
 import { beginWithAnnotation, emptyStartPrefix, startedEmptyAnnotation } from "./volume-names.ts";
 import { volumeReportOf } from "./volume-report.ts";

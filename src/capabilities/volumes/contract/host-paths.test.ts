@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { podResource } from "#api/kinds/pod.ts";
 import { findManualVolumePaths, writableHostPaths } from "./host-paths.ts";
 
 function podWith(source: object, readOnly = false) {

@@ -1,12 +1,12 @@
 /** The paths of boards that applications write to: `hostPath`s, and volumes that were created by hand. */
 
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { containersOf, isPodFinished } from "../../../api/kinds/pod-state.ts";
-import type { Volume } from "../../../api/kinds/volume.ts";
-import { claimsOfPod } from "../../../api/pod-claims.ts";
-import { asApplicationDataPath } from "../../../api/rules/volumes/data-path.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf, isPodFinished } from "#api/kinds/pod-state.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { asApplicationDataPath } from "#api/rules/volumes/data-path.ts";
+import { boardLabel } from "#api/volume-names.ts";
 
 export interface BoardPath {
   readonly board: string;

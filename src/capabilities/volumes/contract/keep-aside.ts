@@ -1,14 +1,11 @@
 /** Creates a volume and a claim for data that a board has put aside, so that all tools for claims can read the data. */
-import { ApiError } from "../../../api/api-error.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../api/kinds/persistent-volume-claim.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
-import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { boardLabel, localProvisioner, localVolumeFinalizer } from "#api/volume-names.ts";
 import { type FormerBoard, oldDataName } from "./copy-plan.ts";
 import { asideOfAnnotation, provisionedByAnnotation } from "./volume-names.ts";
 

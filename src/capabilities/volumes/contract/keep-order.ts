@@ -1,5 +1,5 @@
 /** The leader's order to keep a volume's data before an update (`docs/design/updates.md`). */
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
 
 /** On PersistentVolumes, by the leader: the ImageUpdate, and the ID of the update before which the board keeps the data. */
 export const keepOrderAnnotation = "bramble.io/keep-for-update";

@@ -1,11 +1,11 @@
 /** Creates the volume for a claim: a directory on one board. */
 
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { StorageClass } from "../../../api/kinds/storage/storage-class.ts";
-import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
-import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
-import { ownValue } from "../../../lib/own-value.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { boardLabel, localProvisioner, localVolumeFinalizer } from "#api/volume-names.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { cloneOfAnnotation, provisionedByAnnotation } from "./volume-names.ts";
 
 /** A StorageClass parameter: an existing directory on another disk of the boards, such as `/mnt/ssd/volumes`. */

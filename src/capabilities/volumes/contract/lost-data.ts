@@ -1,7 +1,7 @@
 /** The remedies for a claim whose volume is unreachable and has no copy. */
-import type { Position } from "../../../api/kinds/data-position.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { boardLabel } from "#api/volume-names.ts";
 import type { ClaimName } from "./claim-groups.ts";
 
 /** A claim that preserves the old data from one of a volume's earlier boards. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { podSchema } from "../../../api/kinds/pod.ts";
+import { podSchema } from "#api/kinds/pod.ts";
 import { mountsData } from "./mounted-data.ts";
 
 it.each([

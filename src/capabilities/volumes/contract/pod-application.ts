@@ -3,12 +3,12 @@
  * pod remains for as long as its board is offline, or the new pod waits for its data.
  */
 import { z } from "zod";
-import { ApiError } from "../../../api/api-error.ts";
-import { apiPath } from "../../../api/api-path.ts";
-import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
+import { ApiError } from "#api/api-error.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
 
 export interface ApplicationPlace {
   readonly namespace: string;

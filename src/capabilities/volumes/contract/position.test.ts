@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { Position } from "../../../api/kinds/data-position.ts";
-import { seededRandom } from "../../../lib/random.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import { seededRandom } from "#lib/random.ts";
 import {
   beginChosenBranch,
   beginLineage,

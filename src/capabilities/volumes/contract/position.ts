@@ -1,5 +1,5 @@
 /** Orders and advances the positions of a claim's data, without a clock (`docs/design/positions.md`). */
-import type { BranchEnd, Position } from "../../../api/kinds/data-position.ts";
+import type { BranchEnd, Position } from "#api/kinds/data-position.ts";
 
 export type PositionOrder = "same" | "newer" | "older" | "diverged" | "unknown";
 

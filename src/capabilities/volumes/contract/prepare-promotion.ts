@@ -1,16 +1,16 @@
 /** Promotes the copies of an application's claims, for `bramble volume promote` and for the dashboard. */
-import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
-import { formatTime } from "../../../api/meta/time.ts";
-import { shortDuration } from "../../../api/printing.ts";
-import { askEveryMs, list, type RequestSession, read, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { poll } from "../../../lib/poll.ts";
-import { describeLostChanges, listCompleteCopies } from "../../../protocol/telemetry/data-losses.ts";
-import type { ClaimOverview } from "../../../protocol/telemetry/overview.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { shortDuration } from "#api/printing.ts";
+import { askEveryMs, list, type RequestSession, read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
+import { describeLostChanges, listCompleteCopies } from "#protocol/telemetry/data-losses.ts";
+import type { ClaimOverview } from "#protocol/telemetry/overview.ts";
 import { OptionNeededError, readVolumeAndBoard } from "./claim-operations.ts";
 import { listPodsUsingClaims } from "./claim-pods.ts";
 import { type BoundClaim, findTiedClaims, joinClaimNames, type PlacedClaim } from "./claim-siblings.ts";

@@ -1,14 +1,10 @@
 /** The return of the deleted claims `db` and `files`, with a real API server. The test answers for the board. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { administrator, type Loose } from "../../../../test/support/apiserver/test-api.ts";
-import {
-  claimsPath,
-  MovingFleet,
-  volumesPath,
-} from "../../../../test/support/capabilities/volumes/leader/moving-fleet.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
-import { successBody } from "../../../client/reply.ts";
-import { seededRandom } from "../../../lib/random.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { successBody } from "#client/reply.ts";
+import { seededRandom } from "#lib/random.ts";
+import { administrator, type Loose } from "#test/support/apiserver/test-api.ts";
+import { claimsPath, MovingFleet, volumesPath } from "#test/support/capabilities/volumes/leader/moving-fleet.ts";
 import { prepareReturn } from "./return-directories.ts";
 
 const application = { name: "shop", namespace: "default", claims: ["db", "files"] };

@@ -1,11 +1,8 @@
 /** Gives several claims of one namespace their directories from the trash, so that no pod starts on a mixture. */
-import { ApiError } from "../../../api/api-error.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../api/kinds/persistent-volume-claim.ts";
-import { list, type RequestSession } from "../../../api/typed-requests.ts";
-import { Interruption, UsageError } from "../../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { list, type RequestSession } from "#api/typed-requests.ts";
+import { Interruption, UsageError } from "#lib/errors.ts";
 import {
   createClaim,
   createFromDirectory,

@@ -2,9 +2,9 @@
  * Keeps the runs of BoardJobs off data that their board is saving or replacing. The board starts them itself, so no
  * leader can stop them (`docs/design/board-jobs.md`).
  */
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { Feed } from "../../../lib/feed.ts";
-import { defineService } from "../../../lib/parts/part-service.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { Feed } from "#lib/feed.ts";
+import { defineService } from "#lib/parts/part-service.ts";
 import { mountsData } from "./mounted-data.ts";
 import type { DataToPause } from "./volume-access.ts";
 

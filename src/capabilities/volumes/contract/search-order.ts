@@ -1,6 +1,6 @@
 /** The order for all boards to report their directories, while a restored fleet looks for its claims' data. */
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
 import { dataSearchCondition } from "./volume-names.ts";
 
 /**

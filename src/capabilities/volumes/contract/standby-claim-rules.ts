@@ -1,9 +1,9 @@
 /** The leader's rules for the boards to which the claims of a pod can come along with its standby. */
-import type { Node } from "../../../api/kinds/node.ts";
-import type { StorageClass } from "../../../api/kinds/storage/storage-class.ts";
-import { diskBytes } from "../../../api/rules/volumes/matching-volume.ts";
-import { storageClassNamed } from "../../../api/rules/volumes/storage-class-name.ts";
-import { allowsNode } from "../../../api/rules/volumes/volume-board.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { diskBytes } from "#api/rules/volumes/matching-volume.ts";
+import { storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
+import { allowsNode } from "#api/rules/volumes/volume-board.ts";
 import { getCopyPlan } from "./copy-plan.ts";
 import {
   copiesAnnotation,

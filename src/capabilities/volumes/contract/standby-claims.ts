@@ -1,12 +1,12 @@
 /** The claims of a pod that has a standby, for the leader and the boards (`docs/design/claim-copies.md#standbys`). */
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { claimsOfPod } from "../../../api/pod-claims.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import type { Feed } from "../../../lib/feed.ts";
-import { defineService } from "../../../lib/parts/part-service.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { Feed } from "#lib/feed.ts";
+import { defineService } from "#lib/parts/part-service.ts";
 import type { CopyPlan } from "./copy-plan.ts";
 
 /** Why a claim cannot come along with a standby. `reason` is one word, and `message` has the cause and its remedy. */

@@ -1,6 +1,6 @@
 /** Finds the directories that belong to no volume. */
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { boardLabel } from "#api/volume-names.ts";
 import type { LooseDirectory, VolumeReport } from "./volume-report.ts";
 
 /** Lists reported directories without a volume. Skips manual volumes, which a board sees only while in use. */

@@ -1,17 +1,17 @@
 /** Chooses the boards that can take a copy of a volume, or the volume itself. */
 
-import { mapBoardsToSites } from "../../../api/board-sites.ts";
-import { isNodeReady, type Node } from "../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { StorageClass } from "../../../api/kinds/storage/storage-class.ts";
-import { isConditionTrue } from "../../../api/meta/condition.ts";
-import { matchesNodeSelectorAndAffinity } from "../../../api/rules/scheduling/node-affinity.ts";
-import { toleratesTaints } from "../../../api/rules/scheduling/taints.ts";
-import { diskBytes, storageBytes } from "../../../api/rules/volumes/matching-volume.ts";
-import { allowsNode } from "../../../api/rules/volumes/volume-board.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { meteredAnnotation } from "../../images/contract/image-settings.ts";
+import { mapBoardsToSites } from "#api/board-sites.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import { toleratesTaints } from "#api/rules/scheduling/taints.ts";
+import { diskBytes, storageBytes } from "#api/rules/volumes/matching-volume.ts";
+import { allowsNode } from "#api/rules/volumes/volume-board.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { meteredAnnotation } from "#capabilities/images/contract/image-settings.ts";
 import { getCopyPlan } from "./copy-plan.ts";
 
 export interface Destination {

@@ -1,13 +1,13 @@
 /** Warns before data goes to a trash that may have no space for it. */
 
 import { z } from "zod";
-import { type ApiPlace, apiPath } from "../../../api/api-path.ts";
-import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { boardsWithData, reclaimActionOf } from "../../../api/rules/volumes/reclaiming.ts";
-import { find, list, type RequestSession } from "../../../api/typed-requests.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
+import { type ApiPlace, apiPath } from "#api/api-path.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { boardsWithData, reclaimActionOf } from "#api/rules/volumes/reclaiming.ts";
+import { find, list, type RequestSession } from "#api/typed-requests.ts";
+import { boardLabel } from "#api/volume-names.ts";
 import type { ClaimName } from "./claim-groups.ts";
 import { trashRetentionMs } from "./trash-time.ts";
 import { volumeReportOf } from "./volume-report.ts";

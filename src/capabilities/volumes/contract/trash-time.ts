@@ -1,11 +1,11 @@
 /** How long a board keeps the directory of a volume in its trash. */
 
-import { lacksFeature } from "../../../api/declared-features.ts";
-import type { Node } from "../../../api/kinds/node.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { type Cause, invalid } from "../../../api/validation/cause.ts";
-import { parseDurationMs } from "../../../lib/duration-text.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
+import { lacksFeature } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { type Cause, invalid } from "#api/validation/cause.ts";
+import { parseDurationMs } from "#lib/duration-text.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 
 /** On StorageClasses: how long the trash keeps their data, such as `30d`. The leader repeats it on their volumes. */
 export const trashTimeAnnotation = "bramble.io/trash-time";

@@ -1,9 +1,9 @@
 /** The access of other capabilities to the volumes of their own board (`docs/design/trash.md`). */
-import type { Position } from "../../../api/kinds/data-position.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { Volume } from "../../../api/kinds/volume.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { defineService } from "../../../lib/parts/part-service.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { UsageError } from "#lib/errors.ts";
+import { defineService } from "#lib/parts/part-service.ts";
 import type { ClaimName } from "./claim-groups.ts";
 import type { TrashReason } from "./volume-report.ts";
 

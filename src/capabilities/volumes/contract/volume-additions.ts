@@ -1,10 +1,10 @@
 /** What other capabilities add to volumes. It comes from `volume-additions.ts` and `other-data.ts` in `daemon/lists`. */
-import type { Node } from "../../../api/kinds/node.ts";
-import type { DataLeft } from "../../../api/kinds/node-drain.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../api/resource.ts";
-import type { RequestSession } from "../../../api/typed-requests.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { DataLeft } from "#api/kinds/node-drain.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
 import type { ClaimName } from "./claim-groups.ts";
 import type { DataInstance } from "./data-instances.ts";
 import type { Trashed } from "./volume-report.ts";

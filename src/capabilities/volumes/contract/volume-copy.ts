@@ -6,7 +6,7 @@
  * With `namespace` in the query, the rights of that namespace's users are enough to read the volume of one of its claims.
  */
 import { z } from "zod";
-import { encodeJsonLine, readJsonLines } from "../../../protocol/json-lines.ts";
+import { encodeJsonLine, readJsonLines } from "#protocol/json-lines.ts";
 
 export const volumesPath = "/bramble/v1/volumes/";
 

@@ -1,4 +1,4 @@
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
 import { getCopyPlan } from "./copy-plan.ts";
 import { createdAnnotation } from "./volume-names.ts";
 

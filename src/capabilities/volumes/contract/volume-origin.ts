@@ -1,12 +1,12 @@
 /** The data needed to recreate the claim of a directory, after both the claim and its volume were deleted. */
 
 import { z } from "zod";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { typedLocalObjectReferenceSchema, typedObjectReferenceSchema } from "../../../api/kinds/references.ts";
-import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
-import { findGroup } from "../../../api/rules/applications/application-ref.ts";
-import { holdAnnotation } from "../../../api/volume-names.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { typedLocalObjectReferenceSchema, typedObjectReferenceSchema } from "#api/kinds/references.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
 
 /**
  * On a PersistentVolume, once its claim is deleted: the claim's labels and annotations, by which Helm recognizes its

@@ -1,9 +1,9 @@
 /** A board's report on its volume directories. As a Node annotation, it holds only facts that rarely change. */
 
 import { z } from "zod";
-import { positionSchema } from "../../../api/kinds/data-position.ts";
-import { type AnnotatedObject, defineBoardReport } from "../../../api/meta/json-annotation.ts";
-import { memoize } from "../../../lib/memoize.ts";
+import { positionSchema } from "#api/kinds/data-position.ts";
+import { type AnnotatedObject, defineBoardReport } from "#api/meta/json-annotation.ts";
+import { memoize } from "#lib/memoize.ts";
 import { volumeReportAnnotation } from "./volume-names.ts";
 import { volumeOriginSchema } from "./volume-origin.ts";
 

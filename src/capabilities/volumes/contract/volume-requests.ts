@@ -1,9 +1,9 @@
-import { ApiError } from "../../../api/api-error.ts";
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { list, patch, type RequestSession, retryUntilVoterAnswers } from "../../../api/typed-requests.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { type Overview, overviewPath, overviewSchema } from "../../../protocol/telemetry/overview.ts";
+import { ApiError } from "#api/api-error.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { list, patch, type RequestSession, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { UsageError } from "#lib/errors.ts";
+import { type Overview, overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import { readCopyReports } from "./copy-report.ts";
 
 export async function readOverview(session: RequestSession): Promise<Overview> {

@@ -1,5 +1,5 @@
 /** Names the state of a volume, which its copy plan stores as separate fields (`docs/design/claim-copies.md#states`). */
-import { assert } from "../../../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 
 export interface Takeover {
   readonly from?: string | undefined;

@@ -1,5 +1,5 @@
 /** Compares the lasting data to which pods of one namespace write. Pure. */
-import type { Volume } from "../../../api/kinds/volume.ts";
+import type { Volume } from "#api/kinds/volume.ts";
 
 /** Lists the volumes of `one` whose data `other` has too. */
 export function listCommonData(one: readonly Volume[], other: readonly Volume[]): readonly Volume[] {

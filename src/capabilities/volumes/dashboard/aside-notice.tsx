@@ -1,8 +1,8 @@
 /** Explains a claim with data that a restore or a failover has put aside. */
-import { apiPath } from "../../../api/api-path.ts";
-import { readObject } from "../../../api/requests/plain-objects.ts";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import type { ClaimState } from "../../../dashboard/state/fleet-state.ts";
+import { apiPath } from "#api/api-path.ts";
+import { readObject } from "#api/requests/plain-objects.ts";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { ClaimState } from "#dashboard/state/fleet-state.ts";
 import { asideOfAnnotation } from "../contract/volume-names.ts";
 
 /** Renders nothing for any other claim. */

@@ -1,16 +1,16 @@
 /** Edit and Delete for a claim. Delete says what happens to the data. */
 
-import { apiPath } from "../../../api/api-path.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { claimsOfPod } from "../../../api/pod-claims.ts";
-import { httpStatus, ignoreStatus } from "../../../api/send-request.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { openRequestSession } from "../../../dashboard/link/request-session.ts";
-import { ObjectActions } from "../../../dashboard/parts/object-actions.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import type { ClaimState } from "../../../dashboard/state/fleet-state.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { openRequestSession } from "#dashboard/link/request-session.ts";
+import { ObjectActions } from "#dashboard/parts/object-actions.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import type { ClaimState } from "#dashboard/state/fleet-state.ts";
+import { UsageError } from "#lib/errors.ts";
 import { listDataOfDeletedClaim, listFullTrashWarnings } from "../contract/trash-space.ts";
 import { describeDataFate } from "./data-fate.ts";
 

@@ -1,18 +1,18 @@
 /** How safe a claim's data is: its board, copies and backup, and the loss if that board dies. */
 
 import { useSignal } from "@preact/signals";
-import { apiPath } from "../../../api/api-path.ts";
-import { Sections } from "../../../dashboard/extension.tsx";
-import { ActionButton, notAllowed, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
-import { BoardLink } from "../../../dashboard/parts/board-link.tsx";
-import { Ago, Badge } from "../../../dashboard/parts/figures.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import { Facts } from "../../../dashboard/parts/page.tsx";
-import { hrefOf } from "../../../dashboard/routes.ts";
-import { boardStatusOf } from "../../../dashboard/state/board-status.ts";
-import type { ClaimState } from "../../../dashboard/state/fleet-state.ts";
-import { boards, boardsByName, currentMoment, now, session } from "../../../dashboard/store.ts";
-import { describeDataLoss, listCompleteCopies } from "../../../protocol/telemetry/data-losses.ts";
+import { apiPath } from "#api/api-path.ts";
+import { Sections } from "#dashboard/extension.tsx";
+import { ActionButton, notAllowed, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { BoardLink } from "#dashboard/parts/board-link.tsx";
+import { Ago, Badge } from "#dashboard/parts/figures.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import { Facts } from "#dashboard/parts/page.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { boardStatusOf } from "#dashboard/state/board-status.ts";
+import type { ClaimState } from "#dashboard/state/fleet-state.ts";
+import { boards, boardsByName, currentMoment, now, session } from "#dashboard/store.ts";
+import { describeDataLoss, listCompleteCopies } from "#protocol/telemetry/data-losses.ts";
 import { copiesAnnotation } from "../contract/copy-settings.ts";
 
 const PromotionForm = onDemand(() => import("./promotion-form.tsx").then((code) => code.PromotionForm));

@@ -1,8 +1,8 @@
 /** Says what happens to a volume's data when its claim is deleted. Pure. */
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { shortDuration } from "../../../api/printing.ts";
-import { reclaimActionOf } from "../../../api/rules/volumes/reclaiming.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { shortDuration } from "#api/printing.ts";
+import { reclaimActionOf } from "#api/rules/volumes/reclaiming.ts";
+import { boardLabel } from "#api/volume-names.ts";
 import { trashRetentionMs } from "../contract/trash-time.ts";
 
 /** `volume` is undefined for a user who may not read it. */

@@ -1,6 +1,6 @@
 /** Explains what a change of an application's boards means for its claims, each of which is on one board. */
-import type { PlacementChange } from "../../../dashboard/extension.tsx";
-import { useApplicationClaims } from "../../../dashboard/parts/use-application-claims.ts";
+import type { PlacementChange } from "#dashboard/extension.tsx";
+import { useApplicationClaims } from "#dashboard/parts/use-application-claims.ts";
 import { isLost } from "./claim-safety.tsx";
 
 export function PlacementEffects({ workload, isExcluded }: PlacementChange) {

@@ -1,14 +1,14 @@
 /** The retained volumes whose claims were deleted. Each needs attention until somebody gives it up. */
 
 import { useSignal } from "@preact/signals";
-import { apiPath } from "../../../api/api-path.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { openRequestSession } from "../../../dashboard/link/request-session.ts";
-import { ActionButton } from "../../../dashboard/parts/actions.tsx";
-import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { boards, session } from "../../../dashboard/store.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { openRequestSession } from "#dashboard/link/request-session.ts";
+import { ActionButton } from "#dashboard/parts/actions.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { boards, session } from "#dashboard/store.ts";
 import { listDataOfVolume, listFullTrashWarnings } from "../contract/trash-space.ts";
 import { describeTrashing } from "./data-fate.ts";
 

@@ -1,16 +1,16 @@
 /** The data of deleted claims that the boards still have, each with the command that brings it back. */
 
 import { z } from "zod";
-import { shortDuration } from "../../../api/printing.ts";
-import { Sections } from "../../../dashboard/extension.tsx";
-import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { listAll } from "../../../dashboard/link/list-objects.ts";
-import { BoardLink } from "../../../dashboard/parts/board-link.tsx";
-import { Command } from "../../../dashboard/parts/command.tsx";
-import { Ago } from "../../../dashboard/parts/figures.tsx";
-import { Nothing } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { formatBytes } from "../../../dashboard/state/format-values.ts";
+import { shortDuration } from "#api/printing.ts";
+import { Sections } from "#dashboard/extension.tsx";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { listAll } from "#dashboard/link/list-objects.ts";
+import { BoardLink } from "#dashboard/parts/board-link.tsx";
+import { Command } from "#dashboard/parts/command.tsx";
+import { Ago } from "#dashboard/parts/figures.tsx";
+import { Nothing } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { formatBytes } from "#dashboard/state/format-values.ts";
 import { findApplicationOfOrigin } from "../contract/volume-origin.ts";
 import { directoryTitle, type Trashed, trashReasonText, volumeReportOf } from "../contract/volume-report.ts";
 

@@ -1,7 +1,7 @@
 /** The storage pages, and the section about data on an application's page. */
-import type { DashboardExtension } from "../../../dashboard/extension.tsx";
-import { onDemand } from "../../../dashboard/parts/on-demand.tsx";
-import { claims } from "../../../dashboard/store.ts";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
+import { claims } from "#dashboard/store.ts";
 
 const StorageView = onDemand(() => import("./storage-view.tsx").then((code) => code.StorageView));
 const ApplicationData = onDemand(() => import("./application-data.tsx").then((code) => code.ApplicationData));

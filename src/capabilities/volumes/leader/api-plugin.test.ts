@@ -1,8 +1,8 @@
 /** The rules that volumes add to claims. */
 import { expect, it } from "vitest";
-import { withKindRules } from "../../../api/kind-rules.ts";
-import { parseOrRefuse } from "../../../api/parse-object.ts";
-import { kubernetesKinds } from "../../../api/resources.ts";
+import { withKindRules } from "#api/kind-rules.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { kubernetesKinds } from "#api/resources.ts";
 import { volumesApiPlugin } from "./api-plugin.ts";
 
 const kinds = withKindRules(kubernetesKinds, volumesApiPlugin.kindRules ?? []);

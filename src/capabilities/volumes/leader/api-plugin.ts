@@ -1,11 +1,11 @@
 /** The additions of this capability to the API server. */
 
-import { isClaim, isNode, isVolume } from "../../../api/kinds/kind-guards.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import { storageClassResource } from "../../../api/kinds/storage/storage-class.ts";
-import { localClassName } from "../../../api/rules/volumes/storage-class-name.ts";
-import { localProvisioner } from "../../../api/volume-names.ts";
-import type { ApiPlugin, FirstObject } from "../../../apiserver/api-plugin.ts";
+import { isClaim, isNode, isVolume } from "#api/kinds/kind-guards.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import { localClassName } from "#api/rules/volumes/storage-class-name.ts";
+import { localProvisioner } from "#api/volume-names.ts";
+import type { ApiPlugin, FirstObject } from "#apiserver/api-plugin.ts";
 import {
   copiedClassName,
   copiesAnnotation,

@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { administrator } from "../../../../test/support/apiserver/test-api.ts";
-import { SmallFleet } from "../../../../test/support/boards/small-fleet.ts";
-import { brambleCommand, connectionTo } from "../../../../test/support/cli/bramble-command.ts";
-import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
-import { podResource } from "../../../api/kinds/pod.ts";
-import { isPodReady } from "../../../api/kinds/pod-state.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { namespaceManifests } from "../../backups/leader/namespace-objects.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { namespaceManifests } from "#capabilities/backups/leader/namespace-objects.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
 

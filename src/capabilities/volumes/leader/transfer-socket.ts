@@ -1,10 +1,10 @@
 /** A client's WebSocket for a transfer: its binary messages are data, and its first text message ends that data. */
 import type { WebSocket } from "ws";
-import { LinkClosedError } from "../../../apiserver/streams/byte-link.ts";
-import { Inbox } from "../../../apiserver/streams/inbox.ts";
-import { BoundedReading } from "../../../apiserver/streams/websocket/bounded-reading.ts";
-import { messageBytes } from "../../../apiserver/streams/websocket/message-bytes.ts";
-import type { Clock } from "../../../lib/clock.ts";
+import { LinkClosedError } from "#apiserver/streams/byte-link.ts";
+import { Inbox } from "#apiserver/streams/inbox.ts";
+import { BoundedReading } from "#apiserver/streams/websocket/bounded-reading.ts";
+import { messageBytes } from "#apiserver/streams/websocket/message-bytes.ts";
+import type { Clock } from "#lib/clock.ts";
 
 const unreadBytesMax = 1024 * 1024;
 const normalClosure = 1000;

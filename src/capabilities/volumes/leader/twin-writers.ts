@@ -1,15 +1,15 @@
 /** Tells a renamed workload from one that shares another's data on purpose. Pure. */
 
-import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
-import type { Deployment } from "../../../api/kinds/apps/deployment.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import type { Volume } from "../../../api/kinds/volume.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { parseTime } from "../../../api/meta/time.ts";
-import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
-import { firstCreatedAnnotation } from "../../../api/rules/applications/first-created.ts";
-import { repositoryOf } from "../../../api/rules/images/image-name.ts";
-import { hasSurge, toleratesWriters } from "../../../api/rules/one-writer.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { firstCreatedAnnotation } from "#api/rules/applications/first-created.ts";
+import { repositoryOf } from "#api/rules/images/image-name.ts";
+import { hasSurge, toleratesWriters } from "#api/rules/one-writer.ts";
 import { describeVolume } from "../contract/written-data.ts";
 
 /** Workloads that were created closer together than this come from one apply. */

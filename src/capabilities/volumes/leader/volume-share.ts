@@ -1,21 +1,18 @@
 /** The API routes that let a namespace's user move, promote, verify and save that namespace's claims. */
 
 import { z } from "zod";
-import { ApiError } from "../../../api/api-error.ts";
-import type { Identity } from "../../../api/exchange.ts";
-import { subjectAccessReviewResource } from "../../../api/kinds/authorization/subject-access-review.ts";
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../api/kinds/persistent-volume-claim.ts";
-import { moveOrderSchema } from "../../../api/kinds/volume-move.ts";
-import { collectionPath } from "../../../api/resource-path.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import type { ShareRoute } from "../../../apiserver/api-plugin.ts";
-import { outsideShareError } from "../../../apiserver/operations/namespace-share.ts";
-import { ApiClient } from "../../../client/api-client.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Identity } from "#api/exchange.ts";
+import { subjectAccessReviewResource } from "#api/kinds/authorization/subject-access-review.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { moveOrderSchema } from "#api/kinds/volume-move.ts";
+import { collectionPath } from "#api/resource-path.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import type { ShareRoute } from "#apiserver/api-plugin.ts";
+import { outsideShareError } from "#apiserver/operations/namespace-share.ts";
+import { ApiClient } from "#client/api-client.ts";
 import { hasUnreadableReport, readCopyReports, serializeCopyReports } from "../contract/copy-report.ts";
 import {
   copyReportsAnnotation,

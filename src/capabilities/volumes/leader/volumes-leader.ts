@@ -1,8 +1,8 @@
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
-import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
-import type { BoardStreams } from "../../../protocol/board-stream.ts";
-import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { ControllerExtension } from "#controllers/controller-extension.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
 import type { VolumeAdditions } from "../contract/volume-additions.ts";
 import { claimsController } from "./claims/claims-reconcile.ts";
 import { ephemeralClaimsController } from "./claims/ephemeral-reconcile.ts";

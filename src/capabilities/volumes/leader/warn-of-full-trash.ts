@@ -1,13 +1,13 @@
 /** Warns whoever deletes a claim or its namespace while the trash may have no space for the data. */
-import { nodeResource } from "../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
-import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../api/resource.ts";
-import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
-import type { ValidatingStep } from "../../../apiserver/admission/admission.ts";
-import { objectKey } from "../../../apiserver/storage/object-key.ts";
-import { type ObjectStore, readCollection } from "../../../apiserver/storage/object-store.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import type { ValidatingStep } from "#apiserver/admission/admission.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import { type ObjectStore, readCollection } from "#apiserver/storage/object-store.ts";
 import { describeFullTrash, listDataOfDeletedClaim } from "../contract/trash-space.ts";
 
 const warningsMax = 10;

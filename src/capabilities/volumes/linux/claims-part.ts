@@ -7,17 +7,17 @@ import {
   spareSpaceService,
   streamServersList,
   volumeUseService,
-} from "../../../agent/agent-services.ts";
-import type { Archiver, Mounts } from "../../../agent/ports/files.ts";
-import { type StreamServers, textServer } from "../../../agent/streams/stream-servers.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { type BoardPart, definePart } from "../../../platform/board/board-part.ts";
-import { readLocalDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
-import { boardMounts } from "../../../platform/host/volumes/board-mounts.ts";
-import { directoryUse } from "../../../platform/host/volumes/directory-use.ts";
-import { tarArchiver } from "../../../platform/host/volumes/tar-archiver.ts";
+} from "#agent/agent-services.ts";
+import type { Archiver, Mounts } from "#agent/ports/files.ts";
+import { type StreamServers, textServer } from "#agent/streams/stream-servers.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import { type BoardPart, definePart } from "#platform/board/board-part.ts";
+import { readLocalDiskSpace } from "#platform/host/measurements/disk-space.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { directoryUse } from "#platform/host/volumes/directory-use.ts";
+import { tarArchiver } from "#platform/host/volumes/tar-archiver.ts";
 import { archiveServers } from "../board/archives/serve-archive.ts";
 import { BoardClaims, claimsService } from "../board/board-claims.ts";
 import type { DiskCalls } from "../board/disk-calls.ts";

@@ -1,8 +1,8 @@
 /** The commands of volumes, `drain`, and the steps of volumes in `boards remove` and `status`. */
 
 import { Option } from "commander";
-import type { CommandSet } from "../../../cli/command-set.ts";
-import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import type { CommandSet } from "#cli/command-set.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { formatDataLossTable } from "../cli/claim-losses.ts";
 import { addDrainCommand } from "../cli/drain-command.ts";
 import { deleteOwnClaims, moveClaimsBeforeRemoval } from "../cli/take-claims-along.ts";

@@ -2,9 +2,9 @@
 
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { podsService, trafficFeed } from "../../../agent/agent-services.ts";
-import { Lazy } from "../../../lib/lazy.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
+import { podsService, trafficFeed } from "#agent/agent-services.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { definePart } from "#platform/board/board-part.ts";
 import { claimsService } from "../board/board-claims.ts";
 import { hasRoleInPlan } from "../board/copies/plan.ts";
 import { getCopyPlan } from "../contract/copy-plan.ts";

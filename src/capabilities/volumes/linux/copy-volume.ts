@@ -2,12 +2,12 @@
 
 import { open, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
-import { readLargeFile } from "../../../platform/host/large-files.ts";
-import { requireNewFile } from "../../../platform/host/new-file.ts";
-import { syncDirectory } from "../../../platform/host/write-durably.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { administratorTransport } from "#platform/host/clients/administrator.ts";
+import { readLargeFile } from "#platform/host/large-files.ts";
+import { requireNewFile } from "#platform/host/new-file.ts";
+import { syncDirectory } from "#platform/host/write-durably.ts";
 import { ArchiveSummer } from "../board/archives/archive-sum.ts";
 import type { ArchiveRequest } from "../contract/archive-transfer.ts";
 import type { NoteOf, VolumeNote } from "../contract/volume-copy.ts";

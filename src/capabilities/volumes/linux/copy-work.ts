@@ -1,14 +1,14 @@
 /** Connects the copies of volumes to this board's slice, pods, disks and mesh. */
 
 import { basename, dirname, join } from "node:path";
-import type { Traffic } from "../../../agent/agent-services.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import type { Feed } from "../../../lib/feed.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { gatewayOf } from "../../../network/render/links.ts";
-import type { BoardPartContext } from "../../../platform/board/board-part.ts";
-import type { BoardTelemetry } from "../../../protocol/telemetry/carriers.ts";
+import type { Traffic } from "#agent/agent-services.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { Feed } from "#lib/feed.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
+import { gatewayOf } from "#network/render/links.ts";
+import type { BoardPartContext } from "#platform/board/board-part.ts";
+import type { BoardTelemetry } from "#protocol/telemetry/carriers.ts";
 import type { BoardClaims } from "../board/board-claims.ts";
 import { BoardCopies } from "../board/copies/board-copies.ts";
 import type { PlannedVolume } from "../board/copies/ports.ts";

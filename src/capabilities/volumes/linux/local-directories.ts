@@ -1,6 +1,6 @@
 /** Lists the directories with users' data in a directory of volumes, from the disk alone. Changes nothing. */
 import { join } from "node:path";
-import { listDirectory } from "../../../agent/volumes/path-exists.ts";
+import { listDirectory } from "#agent/volumes/path-exists.ts";
 import { listTrashedOnDisk } from "../board/trash/trash.ts";
 import { readValidMarker } from "../board/volume-marker.ts";
 import { copyPrefix, recycledPrefix, replacedPrefix } from "../contract/directory-names.ts";

@@ -1,7 +1,7 @@
 /** Asks a voter to transfer a PersistentVolume, and sends or receives its archive. */
-import { UsageError } from "../../../lib/errors.ts";
-import type { KubeconfigUser } from "../../../platform/host/clients/read-kubeconfig.ts";
-import { openVoterSocket } from "../../../platform/host/clients/voter-socket.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { KubeconfigUser } from "#platform/host/clients/read-kubeconfig.ts";
+import { openVoterSocket } from "#platform/host/clients/voter-socket.ts";
 import { type NoteOf, type VolumeNote, volumeNoteSchema, volumesPath } from "../contract/volume-copy.ts";
 
 /** The client's end of a transfer. A transfer between boards has neither field. */

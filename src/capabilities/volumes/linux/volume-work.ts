@@ -1,9 +1,9 @@
 /** Connects `BoardVolumes` to this board's slice, Node and events. */
 
-import { listRunModels } from "../../../agent/slice/run-pods.ts";
-import type { SliceView } from "../../../agent/slice/slice-view.ts";
-import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import type { BoardPartContext, RunningPart } from "../../../platform/board/board-part.ts";
+import { listRunModels } from "#agent/slice/run-pods.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { BoardPartContext, RunningPart } from "#platform/board/board-part.ts";
 import type { BoardClaims } from "../board/board-claims.ts";
 import { BoardVolumes, type WantedVolumes } from "../board/board-volumes.ts";
 import { isTrashedFile } from "../board/trash/plan.ts";

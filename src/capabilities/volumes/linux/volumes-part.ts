@@ -1,8 +1,8 @@
 /** Starts managing volume directories once the board has a volume in its slice, or a volumes directory. */
 
 import { existsSync } from "node:fs";
-import { Lazy } from "../../../lib/lazy.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { definePart } from "#platform/board/board-part.ts";
 import { claimsService } from "../board/board-claims.ts";
 import { searchOrderKind, volumeDisksAnnotation, volumeReportAnnotation } from "../contract/volume-names.ts";
 

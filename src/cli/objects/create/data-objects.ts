@@ -3,12 +3,12 @@ import { isUtf8 } from "node:buffer";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import { basename, join } from "node:path";
-import { readEnvEntries } from "../../../api-machinery/env-file/env-entries.ts";
-import { isSopsFile } from "../../../api-machinery/sops/is-sops-file.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { quoteForShell } from "../../../lib/quote-for-shell.ts";
-import { readUserFile } from "../../../lib/read-user-file.ts";
-import { textOfBytes, UnreadableTextError } from "../../../lib/text-of-bytes.ts";
+import { readEnvEntries } from "#api-machinery/env-file/env-entries.ts";
+import { isSopsFile } from "#api-machinery/sops/is-sops-file.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
+import { readUserFile } from "#lib/read-user-file.ts";
+import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { Draft } from "./create-object.ts";
 import { readNamedPipe } from "./read-named-pipe.ts";
 

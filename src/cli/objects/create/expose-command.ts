@@ -1,7 +1,7 @@
 /** `bramble expose`: creates a Service for the pods of a workload, or for one pod's labels. */
 import { z } from "zod";
-import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findTarget } from "../application-targets.ts";
 import type { ObjectSession } from "../object-session.ts";
 import { type CreateFlags, createObject } from "./create-object.ts";

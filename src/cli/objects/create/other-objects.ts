@@ -1,5 +1,5 @@
 /** Builds the Deployments, Ingresses and bindings that kubectl builds from the same options. Throws `UsageError`. */
-import { UsageError } from "../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { Draft } from "./create-object.ts";
 
 export interface DeploymentFlags {

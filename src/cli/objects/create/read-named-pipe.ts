@@ -1,7 +1,7 @@
 /** Reads a named pipe. A plain `open` would wait for ever if no program writes to it. */
 import * as fs from "node:fs";
-import { hasErrorCode } from "../../../lib/errors.ts";
-import { readUserFile } from "../../../lib/read-user-file.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { readUserFile } from "#lib/read-user-file.ts";
 
 const writerWaitMs = 5_000;
 const pauseMs = 20;

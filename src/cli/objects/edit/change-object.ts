@@ -1,8 +1,8 @@
 /** Changes an object on the basis of its current state. */
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { buildMergePatch } from "../../../api-machinery/patch/build-merge-patch.ts";
-import type { JsonObject } from "../../../api-machinery/patch/json-value.ts";
-import { successBody } from "../../../client/reply.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { buildMergePatch } from "#api-machinery/patch/build-merge-patch.ts";
+import type { JsonObject } from "#api-machinery/patch/json-value.ts";
+import { successBody } from "#client/reply.ts";
 import type { ObjectSession } from "../object-session.ts";
 import { type PlainObject, parsePlainObject } from "../plain-object.ts";
 import type { NamedTarget } from "../select-objects.ts";

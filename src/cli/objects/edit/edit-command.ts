@@ -1,16 +1,16 @@
 /** `bramble edit`: opens an object in the user's editor, and writes the fields that were changed there. */
 
-import { ApiError } from "../../../api/api-error.ts";
-import { manifestObjects } from "../../../api/rules/manifests/manifest-object.ts";
-import { buildMergePatch } from "../../../api-machinery/patch/build-merge-patch.ts";
-import { applyMergePatch } from "../../../api-machinery/patch/merge-patch.ts";
-import { isEditInConflict, toEditable } from "../../../api-machinery/patch/object-edit.ts";
-import { refuseUnquotedValues } from "../../../api-machinery/yaml/unquoted-values.ts";
-import { parseYaml } from "../../../api-machinery/yaml/yaml-document.ts";
-import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
-import { yamlValue } from "../../../api-machinery/yaml/yaml-value.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { manifestObjects } from "#api/rules/manifests/manifest-object.ts";
+import { buildMergePatch } from "#api-machinery/patch/build-merge-patch.ts";
+import { applyMergePatch } from "#api-machinery/patch/merge-patch.ts";
+import { isEditInConflict, toEditable } from "#api-machinery/patch/object-edit.ts";
+import { refuseUnquotedValues } from "#api-machinery/yaml/unquoted-values.ts";
+import { parseYaml } from "#api-machinery/yaml/yaml-document.ts";
+import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
+import { yamlValue } from "#api-machinery/yaml/yaml-value.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { CliActions } from "../../cli-actions.ts";
 import { formatObjectName, type ObjectSession } from "../object-session.ts";
 import { type PlainObject, parsePlainObject } from "../plain-object.ts";

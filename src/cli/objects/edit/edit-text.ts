@@ -2,8 +2,8 @@
 import { mkdtemp, readFile, rmdir, unlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import type { CliActions } from "../../cli-actions.ts";
 
 interface TextEdit {

@@ -1,11 +1,11 @@
 /** Keeps the values that `bramble set env` gives a Compose service from viewers, like those of its file. */
 
-import { apiPath } from "../../../api/api-path.ts";
-import { secretResource } from "../../../api/kinds/secret.ts";
-import { base64OfText } from "../../../api/meta/base64.ts";
-import { composeProjectLabel } from "../../../api/rules/applications/application-ref.ts";
-import type { VariableSource } from "../../../api/rules/template-containers.ts";
-import { find } from "../../../api/typed-requests.ts";
+import { apiPath } from "#api/api-path.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { base64OfText } from "#api/meta/base64.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import type { VariableSource } from "#api/rules/template-containers.ts";
+import { find } from "#api/typed-requests.ts";
 import type { ObjectSession } from "../object-session.ts";
 import type { PlainObject } from "../plain-object.ts";
 

@@ -1,10 +1,10 @@
 /** `bramble patch`: sends a patch that the user has written. */
 
-import { refuseUnquotedValues } from "../../../api-machinery/yaml/unquoted-values.ts";
-import { parseYaml } from "../../../api-machinery/yaml/yaml-document.ts";
-import { yamlValue } from "../../../api-machinery/yaml/yaml-value.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { sameJson } from "../../../lib/same-json.ts";
+import { refuseUnquotedValues } from "#api-machinery/yaml/unquoted-values.ts";
+import { parseYaml } from "#api-machinery/yaml/yaml-document.ts";
+import { yamlValue } from "#api-machinery/yaml/yaml-value.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { findTarget } from "../application-targets.ts";
 import type { PlaceFlags } from "../object-options.ts";
 import type { ObjectSession } from "../object-session.ts";

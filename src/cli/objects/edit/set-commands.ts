@@ -6,8 +6,8 @@ import {
   setVariable,
   type TemplateContainer,
   type VariableSource,
-} from "../../../api/rules/template-containers.ts";
-import { UsageError } from "../../../lib/errors.ts";
+} from "#api/rules/template-containers.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findWorkloadTargets, requireOneEach, type WorkloadNeed, type WorkloadTarget } from "../application-targets.ts";
 import { formatObjectName, type ObjectSession } from "../object-session.ts";
 import { type OutputForm, printOutcome } from "../output-form.ts";

@@ -1,4 +1,4 @@
-import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
+import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import type { PlainObject } from "../plain-object.ts";
 
 /** Returns a sentence that warns of changing an object which a ManifestSource applies; undefined for other objects. */

@@ -1,7 +1,7 @@
 /** Notices a proxy that limits the time of connections: they then all end at about the same age, which other losses do not. */
-import type { LinkWay } from "../../../api/link-way.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
+import type { LinkWay } from "#api/link-way.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Fault } from "#lib/parts/fault.ts";
 
 const cutsMin = 3;
 /** The greatest ratio between ages that count as the same. */

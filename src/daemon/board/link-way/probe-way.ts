@@ -1,11 +1,11 @@
 /** Tries one way to a voter, and explains the failures that need a person. */
-import type { LinkWay } from "../../../api/link-way.ts";
-import { parseEndpoint } from "../../../lib/endpoint.ts";
-import { errorCodeOf, hasErrorCode, messageOf } from "../../../lib/errors.ts";
-import { isForeignCertificate } from "../../../platform/host/clients/server-certificate-error.ts";
-import { describeInspection, ProxyError } from "../../../platform/host/network/proxy-tunnel.ts";
-import { probeVoter } from "../../../platform/mqtt/probe-voter.ts";
-import type { LinkContext } from "../../../platform/mqtt/reconnecting-link.ts";
+import type { LinkWay } from "#api/link-way.ts";
+import { parseEndpoint } from "#lib/endpoint.ts";
+import { errorCodeOf, hasErrorCode, messageOf } from "#lib/errors.ts";
+import { isForeignCertificate } from "#platform/host/clients/server-certificate-error.ts";
+import { describeInspection, ProxyError } from "#platform/host/network/proxy-tunnel.ts";
+import { probeVoter } from "#platform/mqtt/probe-voter.ts";
+import type { LinkContext } from "#platform/mqtt/reconnecting-link.ts";
 import type { Probed } from "./way-keeper.ts";
 
 export interface ProbeOptions extends Pick<LinkContext, "credentials" | "onUnknownCa"> {

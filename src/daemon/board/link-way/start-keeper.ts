@@ -1,12 +1,12 @@
 /** Connects the `WayKeeper` with the board's link, its voters and its health table. */
-import { isSameWay, type LinkWay } from "../../../api/link-way.ts";
-import type { Latest } from "../../../lib/feed.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type BoardPartContext, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
-import { formerVotersOfSlice } from "../../../platform/board/read-slice.ts";
-import { listApiWays } from "../../../platform/host/api-ways.ts";
-import type { VoterNames } from "../../../platform/host/voter-names.ts";
-import { homeOrder } from "../../../platform/mqtt/home-order.ts";
+import { isSameWay, type LinkWay } from "#api/link-way.ts";
+import type { Latest } from "#lib/feed.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type BoardPartContext, type RunningPart, startLoop } from "#platform/board/board-part.ts";
+import { formerVotersOfSlice } from "#platform/board/read-slice.ts";
+import { listApiWays } from "#platform/host/api-ways.ts";
+import type { VoterNames } from "#platform/host/voter-names.ts";
+import { homeOrder } from "#platform/mqtt/home-order.ts";
 import { createRekeyDetector } from "../../rekey/rekey-detector.ts";
 import { probeWay } from "./probe-way.ts";
 import { WayKeeper } from "./way-keeper.ts";

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { partContext } from "../../../../test/support/lib/part-context.ts";
-import { passTime } from "../../../../test/support/lib/pass-time.ts";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import type { LinkWay } from "../../../api/link-way.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { PartLoop } from "../../../lib/parts/part-loop.ts";
+import type { LinkWay } from "#api/link-way.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { PartLoop } from "#lib/parts/part-loop.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { WayKeeper } from "./way-keeper.ts";
 
 const own: LinkWay = { kind: "mqttPort", server: "home:8883" };

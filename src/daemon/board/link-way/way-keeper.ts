@@ -2,11 +2,11 @@
  * Keeps a board's link on the best way that works: a voter's MQTT port, its API port, or that through a proxy. Ways are tried
  * beside the link, with a handshake each. So the link dials only what has answered, and a working one is never dropped on a guess.
  */
-import { isSameWay, type LinkWay, wayKinds } from "../../../api/link-way.ts";
-import { doublingMs } from "../../../lib/backoff.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import type { Outcome } from "../../../lib/parts/part-loop.ts";
+import { isSameWay, type LinkWay, wayKinds } from "#api/link-way.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { Outcome } from "#lib/parts/part-loop.ts";
 import { CutWatch } from "./cut-watch.ts";
 
 /** The pauses between searches while there is no link. Before the first, the link has time for its usual addresses. */

@@ -1,16 +1,16 @@
 /** Connects the arbiter of the board's ports and the relay for IPv6. Their code is loaded for the first published port. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { IsolatedPod } from "../../../api/rules/network-policy/board-policies.ts";
-import { type TakenPort, takenPortsAnnotation, takenPortsReport } from "../../../api/services/taken-ports.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { Lazy } from "../../../lib/lazy.ts";
-import type { PortArbiter } from "../../../network/board-ports/port-arbiter.ts";
-import type { RefusalSubject } from "../../../network/kernel-support/ports.ts";
-import type { PortClaim, PortGate, PortGrant } from "../../../network/services/port-claims.ts";
-import { combineParts, type RunningPart, type SharedContext } from "../../../platform/board/board-part.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
-import { writeDurably } from "../../../platform/host/write-durably.ts";
+import type { IsolatedPod } from "#api/rules/network-policy/board-policies.ts";
+import { type TakenPort, takenPortsAnnotation, takenPortsReport } from "#api/services/taken-ports.ts";
+import { messageOf } from "#lib/errors.ts";
+import { Lazy } from "#lib/lazy.ts";
+import type { PortArbiter } from "#network/board-ports/port-arbiter.ts";
+import type { RefusalSubject } from "#network/kernel-support/ports.ts";
+import type { PortClaim, PortGate, PortGrant } from "#network/services/port-claims.ts";
+import { combineParts, type RunningPart, type SharedContext } from "#platform/board/board-part.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
 
 const conflictsFile = "port-conflicts.json";
 const noConflicts = "[]";
@@ -103,9 +103,9 @@ export class BoardPorts implements PortGate {
   }
 
   async #start(): Promise<RunningPart> {
-    const { PortArbiter } = await import("../../../network/board-ports/port-arbiter.ts");
-    const { createPortHolders } = await import("../../../platform/host/network/port-holders.ts");
-    const { Ipv6Relay } = await import("../../../platform/host/network/ipv6-relay.ts");
+    const { PortArbiter } = await import("#network/board-ports/port-arbiter.ts");
+    const { createPortHolders } = await import("#platform/host/network/port-holders.ts");
+    const { Ipv6Relay } = await import("#platform/host/network/ipv6-relay.ts");
     const { clock, log, health, board } = this.#context;
     const shared = { clock, log, health, address: board.identity.address };
     const relay = new Ipv6Relay(shared);

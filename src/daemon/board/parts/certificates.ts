@@ -4,17 +4,17 @@
  */
 
 import { X509Certificate } from "node:crypto";
-import { epochMs } from "../../../lib/dates.ts";
-import { messageOf, OperationalError } from "../../../lib/errors.ts";
-import { formatDay } from "../../../lib/format-day.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { type Fault, FaultError } from "../../../lib/parts/fault.ts";
-import type { Part } from "../../../lib/parts/part-loop.ts";
-import type { Board } from "../../../platform/board/board.ts";
-import { combineParts, definePart, startLoop } from "../../../platform/board/board-part.ts";
-import { isCertificateOf } from "../../../platform/pki/board-key.ts";
-import { listServerNames } from "../../../platform/pki/certificate-names.ts";
-import { renewalDueMs } from "../../../platform/pki/renewal.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf, OperationalError } from "#lib/errors.ts";
+import { formatDay } from "#lib/format-day.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { type Fault, FaultError } from "#lib/parts/fault.ts";
+import type { Part } from "#lib/parts/part-loop.ts";
+import type { Board } from "#platform/board/board.ts";
+import { combineParts, definePart, startLoop } from "#platform/board/board-part.ts";
+import { isCertificateOf } from "#platform/pki/board-key.ts";
+import { listServerNames } from "#platform/pki/certificate-names.ts";
+import { renewalDueMs } from "#platform/pki/renewal.ts";
 import { membershipService, namedVotersFeed, votersFeed, votersOnLanFeed } from "../board-services.ts";
 import { CertificateDoubts } from "../certificate-doubts.ts";
 import type { CertificateOptions } from "../renew-certificate.ts";

@@ -1,16 +1,16 @@
 /** Notices when this board's clock is set or synchronized, and saves the latest certain time for the next start. */
 
 import { X509Certificate } from "node:crypto";
-import type { HostRoot } from "../../../doctor/ports.ts";
-import { doublingMs } from "../../../lib/backoff.ts";
-import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import { clockFloorMs, type FleetClock } from "../../../lib/fleet-clock.ts";
-import type { Part, PartContext } from "../../../lib/parts/part-loop.ts";
-import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
-import { hasBatteryClock, isChronySynchronized, timesyncPath } from "../../../platform/host/doctor/clock-keeper.ts";
-import { directoryRoot } from "../../../platform/host/doctor/directory-root.ts";
-import type { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
-import { signedAtMs } from "../../../platform/pki/validity.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import { clockFloorMs, type FleetClock } from "#lib/fleet-clock.ts";
+import type { Part, PartContext } from "#lib/parts/part-loop.ts";
+import { type BoardPartContext, definePart, type RunningPart, startLoop } from "#platform/board/board-part.ts";
+import { hasBatteryClock, isChronySynchronized, timesyncPath } from "#platform/host/doctor/clock-keeper.ts";
+import { directoryRoot } from "#platform/host/doctor/directory-root.ts";
+import type { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { signedAtMs } from "#platform/pki/validity.ts";
 import type { VoterMembership } from "../../voter/voter-membership.ts";
 import { membershipService } from "../board-services.ts";
 

@@ -2,9 +2,9 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { partContext } from "../../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { startConnectionTable } from "./connection-table.ts";
 
 /** A board whose kernel settings are files in a directory. */

@@ -5,11 +5,11 @@
 import { writeFile } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { join } from "node:path";
-import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import type { Outcome, PartContext } from "../../../lib/parts/part-loop.ts";
-import { definePart, startLoop } from "../../../platform/board/board-part.ts";
-import { readKernelFile } from "../../../platform/host/measurements/kernel-text.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { Outcome, PartContext } from "#lib/parts/part-loop.ts";
+import { definePart, startLoop } from "#platform/board/board-part.ts";
+import { readKernelFile } from "#platform/host/measurements/kernel-text.ts";
 
 export const connectionTablePart = definePart({
   name: "connection-table",

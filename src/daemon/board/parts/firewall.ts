@@ -1,16 +1,16 @@
 /** Reports a firewall that drops Bramble's packets, with the command that opens it. Never changes a firewall. */
 
-import { firewallFaults } from "../../../doctor/checks/firewall.ts";
-import type { FilterTable } from "../../../doctor/packet-filter.ts";
-import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import { fnv1a } from "../../../lib/fnv.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { rulesChangedFeed, unreachableFeed } from "../../../network/network-services.ts";
-import { type ContextFor, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
-import { readFirewall } from "../../../platform/host/doctor/firewall-facts.ts";
-import { readKernelFile } from "../../../platform/host/measurements/kernel-text.ts";
-import { defaultLink } from "../../../platform/host/network/default-link.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
+import { firewallFaults } from "#doctor/checks/firewall.ts";
+import type { FilterTable } from "#doctor/packet-filter.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import { fnv1a } from "#lib/fnv.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { rulesChangedFeed, unreachableFeed } from "#network/network-services.ts";
+import { type ContextFor, definePart, type RunningPart, startLoop } from "#platform/board/board-part.ts";
+import { readFirewall } from "#platform/host/doctor/firewall-facts.ts";
+import { readKernelFile } from "#platform/host/measurements/kernel-text.ts";
+import { defaultLink } from "#platform/host/network/default-link.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 
 const checkMs = 15 * pulseMs;
 /** The delay before a new fault is checked again, long enough for a firewall reload to finish. */

@@ -1,9 +1,9 @@
 /** Looks for the former voters of a recovered fleet while the board has no link, so that they run no second fleet. */
-import type { Fault } from "../../../lib/parts/fault.ts";
-import type { Outcome } from "../../../lib/parts/part-loop.ts";
-import { type ContextFor, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
-import { dismissedVotersOfSlice } from "../../../platform/board/read-slice.ts";
-import type { DismissedVoter } from "../../../protocol/recovery-exchange.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { Outcome } from "#lib/parts/part-loop.ts";
+import { type ContextFor, definePart, type RunningPart, startLoop } from "#platform/board/board-part.ts";
+import { dismissedVotersOfSlice } from "#platform/board/read-slice.ts";
+import type { DismissedVoter } from "#protocol/recovery-exchange.ts";
 import { votersFeed, votersOnLanFeed } from "../board-services.ts";
 
 /** The leader of the former fleet declares this board lost after 10 s. */

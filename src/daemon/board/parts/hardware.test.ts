@@ -3,9 +3,9 @@ import { mkdir, mkdtemp, rm, statfs } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { partContext } from "../../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
+import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { startHardware } from "./hardware.ts";
 
 vi.mock("node:fs/promises", { spy: true });

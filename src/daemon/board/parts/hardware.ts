@@ -1,13 +1,13 @@
 /** Reports overheating, low voltage, and a disk that is full, worn or read-only. */
 
 import { accessSync, constants } from "node:fs";
-import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import { hasErrorCode } from "../../../lib/errors.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { hardwareFaults } from "../../../lib/parts/hardware-faults.ts";
-import type { PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { type BoardPartContext, definePart, startLoop } from "../../../platform/board/board-part.ts";
-import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { hardwareFaults } from "#lib/parts/hardware-faults.ts";
+import type { PartContext, PartLoop } from "#lib/parts/part-loop.ts";
+import { type BoardPartContext, definePart, startLoop } from "#platform/board/board-part.ts";
+import { boardGauge } from "#platform/host/measurements/board-gauge.ts";
 
 const checkMs = 9 * pulseMs;
 /** How long low voltage stays reported, because a weak power supply shows only briefly, under load. */

@@ -1,6 +1,6 @@
 /** Writes the health table below /run (in memory), so that `bramble status` and the doctor need no voter to read it. */
-import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
-import { writeHealthRecord } from "../../../platform/host/health-record.ts";
+import { type BoardPartContext, definePart, type RunningPart, startLoop } from "#platform/board/board-part.ts";
+import { writeHealthRecord } from "#platform/host/health-record.ts";
 
 export const healthRecordPart = definePart({ name: "health-record", start: startHealthRecord });
 

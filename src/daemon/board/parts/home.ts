@@ -1,18 +1,18 @@
 /** Finds the board's home voter: at the known addresses, by a search on the LAN, or under a name from outside. */
 import { lookup } from "node:dns/promises";
-import { podsService } from "../../../agent/agent-services.ts";
-import { hostOf, parseEndpoint } from "../../../lib/endpoint.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { podsService } from "#agent/agent-services.ts";
+import { hostOf, parseEndpoint } from "#lib/endpoint.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
 import {
   type ContextFor,
   combineParts,
   definePart,
   type HomeVoter,
   type RunningPart,
-} from "../../../platform/board/board-part.ts";
-import { formerVotersOfSlice, ownBrokerAddress, votersOfSlice } from "../../../platform/board/read-slice.ts";
-import { findVoterAt } from "../../../platform/mqtt/probe-voter.ts";
+} from "#platform/board/board-part.ts";
+import { formerVotersOfSlice, ownBrokerAddress, votersOfSlice } from "#platform/board/read-slice.ts";
+import { findVoterAt } from "#platform/mqtt/probe-voter.ts";
 import { isInvited } from "../../voter/voter-invitations.ts";
 import {
   detourFeed,

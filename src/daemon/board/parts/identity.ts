@@ -1,7 +1,7 @@
 /** Detects a second machine with this board's identity. If this machine is the clone, it disconnects at once. */
 
-import { startIdentityPart } from "../../../agent/node/identity-part.ts";
-import { definePart } from "../../../platform/board/board-part.ts";
+import { startIdentityPart } from "#agent/node/identity-part.ts";
+import { definePart } from "#platform/board/board-part.ts";
 import { originalFeed } from "../board-services.ts";
 
 export const identityPart = definePart({

@@ -1,20 +1,20 @@
 /** Makes this board answer ARP requests for the LAN addresses of Services, once a Service has one. */
 
 import { networkInterfaces } from "node:os";
-import { podsService } from "../../../agent/agent-services.ts";
-import { lacksNetwork } from "../../../api/rules/scheduling/board-taints.ts";
-import type { BoardService, BoardServiceChange } from "../../../api/services/board-service.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { includesAddress } from "../../../lib/ipv4.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
-import type { AddressHolder } from "../../../network/lan-addresses/address-holder.ts";
-import { type LanAddress, type LanLink, planLanAddresses } from "../../../network/lan-addresses/plan.ts";
-import type { Advertisements, Answerer } from "../../../network/lan-addresses/ports.ts";
-import { type BoardPartContext, definePart } from "../../../platform/board/board-part.ts";
-import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
-import { lanLinks } from "../../../platform/host/network/own-address.ts";
-import { hasPromiscuousRadios } from "../../../platform/host/network/promiscuous-radios.ts";
+import { podsService } from "#agent/agent-services.ts";
+import { lacksNetwork } from "#api/rules/scheduling/board-taints.ts";
+import type { BoardService, BoardServiceChange } from "#api/services/board-service.ts";
+import { messageOf } from "#lib/errors.ts";
+import { includesAddress } from "#lib/ipv4.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
+import type { AddressHolder } from "#network/lan-addresses/address-holder.ts";
+import { type LanAddress, type LanLink, planLanAddresses } from "#network/lan-addresses/plan.ts";
+import type { Advertisements, Answerer } from "#network/lan-addresses/ports.ts";
+import { type BoardPartContext, definePart } from "#platform/board/board-part.ts";
+import { boardsOfSlice } from "#platform/board/read-slice.ts";
+import { lanLinks } from "#platform/host/network/own-address.ts";
+import { hasPromiscuousRadios } from "#platform/host/network/promiscuous-radios.ts";
 
 /** The interval between checks of the addresses. Each check also notices a changed network interface. */
 const checkEveryMs = 10_000;
@@ -92,9 +92,9 @@ class LanAddresses {
     const { node, reporter, clock, log, health } = this.#context;
     try {
       const [{ AddressHolder }, { createLanAnswers }, { openAdvertisements }] = await Promise.all([
-        import("../../../network/lan-addresses/address-holder.ts"),
-        import("../../../platform/host/network/lan-answers.ts"),
-        import("../../../platform/lan/advertisement-socket.ts"),
+        import("#network/lan-addresses/address-holder.ts"),
+        import("#platform/host/network/lan-answers.ts"),
+        import("#platform/lan/advertisement-socket.ts"),
       ]);
       const lan = await createLanAnswers();
       this.#advertisements ??= await openAdvertisements((from, holds) =>

@@ -1,7 +1,7 @@
 /** Lets the link of a plain board fall back to a voter's API port or to a proxy, and reports the way that it takes. */
-import { isSameWay, type LinkWay, linkWayAnnotation, linkWayReport } from "../../../api/link-way.ts";
-import { Lazy } from "../../../lib/lazy.ts";
-import type { RunningPart } from "../../../platform/board/board-part.ts";
+import { isSameWay, type LinkWay, linkWayAnnotation, linkWayReport } from "#api/link-way.ts";
+import { Lazy } from "#lib/lazy.ts";
+import type { RunningPart } from "#platform/board/board-part.ts";
 import type { WayContext } from "../link-way/start-keeper.ts";
 
 /** The code for other ways is loaded after this time without a link, just before its first search. */

@@ -3,30 +3,25 @@
  * is reported, and the MTU is lowered on a path that loses large packets.
  */
 
-import { describeWay } from "../../../api/link-way.ts";
-import { hostOf } from "../../../lib/endpoint.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { Latest } from "../../../lib/feed.ts";
-import { isPrivate } from "../../../lib/ipv4.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import type { Part } from "../../../lib/parts/part-loop.ts";
-import type { NodeTraffic } from "../../../network/board-mesh.ts";
-import type { BoardNetwork } from "../../../network/board-network.ts";
-import { tunnelName } from "../../../network/ports.ts";
-import { judgeTunnel, type TunnelObservation } from "../../../network/reachability/judge-tunnel.ts";
-import { pathMtuPart } from "../../../network/reachability/path-mtu-part.ts";
-import { peersPart } from "../../../network/reachability/watch-peers.ts";
-import { gatewayOf } from "../../../network/render/links.ts";
-import {
-  type BoardPartContext,
-  combineParts,
-  type RunningPart,
-  startLoop,
-} from "../../../platform/board/board-part.ts";
-import { type SliceVoter, votersOfSlice } from "../../../platform/board/read-slice.ts";
-import { isReachable } from "../../../platform/host/network/is-reachable.ts";
-import { canCarryPacket } from "../../../platform/host/network/network-probes.ts";
-import { packetsSent } from "../../../platform/host/network/packets-sent.ts";
+import { describeWay } from "#api/link-way.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Latest } from "#lib/feed.ts";
+import { isPrivate } from "#lib/ipv4.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { Part } from "#lib/parts/part-loop.ts";
+import type { NodeTraffic } from "#network/board-mesh.ts";
+import type { BoardNetwork } from "#network/board-network.ts";
+import { tunnelName } from "#network/ports.ts";
+import { judgeTunnel, type TunnelObservation } from "#network/reachability/judge-tunnel.ts";
+import { pathMtuPart } from "#network/reachability/path-mtu-part.ts";
+import { peersPart } from "#network/reachability/watch-peers.ts";
+import { gatewayOf } from "#network/render/links.ts";
+import { type BoardPartContext, combineParts, type RunningPart, startLoop } from "#platform/board/board-part.ts";
+import { type SliceVoter, votersOfSlice } from "#platform/board/read-slice.ts";
+import { isReachable } from "#platform/host/network/is-reachable.ts";
+import { canCarryPacket } from "#platform/host/network/network-probes.ts";
+import { packetsSent } from "#platform/host/network/packets-sent.ts";
 
 const checkMs = 10_000;
 /** The check interval on a metered link: longer than the board needs to notice a lost connection to its voter. */

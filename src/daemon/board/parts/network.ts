@@ -1,40 +1,40 @@
 /** Starts the board's network: the mesh, the rules of Services and policies, and the API route to a live voter. */
 
 import { networkInterfaces } from "node:os";
-import { podsService } from "../../../agent/agent-services.ts";
-import { lanAnnotation } from "../../../api/board-labels.ts";
-import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annotations.ts";
-import { reservedBoardPorts } from "../../../api/services/kept-ports.ts";
-import { kubernetesServicePort } from "../../../api/services/kubernetes-service.ts";
-import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import { hostOf, portOf } from "../../../lib/endpoint.ts";
-import { formatPrefix, includesAddress } from "../../../lib/ipv4.ts";
-import { ApiServerSelector } from "../../../network/api-server-selector.ts";
-import type { BoardNetwork } from "../../../network/board-network.ts";
-import type { RefusalSubject } from "../../../network/kernel-support/ports.ts";
-import { dnsRouteFeed, networkService, rulesChangedFeed, unreachableFeed } from "../../../network/network-services.ts";
-import { gatewayOf } from "../../../network/render/links.ts";
-import type { MeshNode } from "../../../network/render/mesh.ts";
+import { podsService } from "#agent/agent-services.ts";
+import { lanAnnotation } from "#api/board-labels.ts";
+import { endpointAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import { reservedBoardPorts } from "#api/services/kept-ports.ts";
+import { kubernetesServicePort } from "#api/services/kubernetes-service.ts";
+import { serviceRangeOf } from "#api/services/service-range.ts";
+import { hostOf, portOf } from "#lib/endpoint.ts";
+import { formatPrefix, includesAddress } from "#lib/ipv4.ts";
+import { ApiServerSelector } from "#network/api-server-selector.ts";
+import type { BoardNetwork } from "#network/board-network.ts";
+import type { RefusalSubject } from "#network/kernel-support/ports.ts";
+import { dnsRouteFeed, networkService, rulesChangedFeed, unreachableFeed } from "#network/network-services.ts";
+import { gatewayOf } from "#network/render/links.ts";
+import type { MeshNode } from "#network/render/mesh.ts";
 import {
   type ContextFor,
   combineParts,
   definePart,
   type HomeVoter,
   type RunningPart,
-} from "../../../platform/board/board-part.ts";
+} from "#platform/board/board-part.ts";
 import {
   boardsOfSlice,
   isSliceOfRekeyedFleet,
   nodesOfSlice,
   ownBrokerAddress,
   votersOfSlice,
-} from "../../../platform/board/read-slice.ts";
-import { answersTcp } from "../../../platform/host/network/is-reachable.ts";
-import { networkProbes } from "../../../platform/host/network/network-probes.ts";
-import { lanLinks } from "../../../platform/host/network/own-address.ts";
-import { startNetwork } from "../../../platform/host/network/start-network.ts";
-import { homeOrder } from "../../../platform/mqtt/home-order.ts";
-import type { SliceObject } from "../../../protocol/board-link.ts";
+} from "#platform/board/read-slice.ts";
+import { answersTcp } from "#platform/host/network/is-reachable.ts";
+import { networkProbes } from "#platform/host/network/network-probes.ts";
+import { lanLinks } from "#platform/host/network/own-address.ts";
+import { startNetwork } from "#platform/host/network/start-network.ts";
+import { homeOrder } from "#platform/mqtt/home-order.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { detourFeed, votersFeed } from "../board-services.ts";
 import { BoardPorts } from "./board-ports.ts";
 import { startNeighbours } from "./neighbours.ts";

@@ -1,10 +1,10 @@
 /** Reports a required program that was removed, before anything fails for lack of it. */
 
-import { debianPackageOf } from "../../../doctor/programs.ts";
-import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
-import { isInstalled } from "../../../platform/host/run-command.ts";
+import { debianPackageOf } from "#doctor/programs.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type BoardPartContext, definePart, type RunningPart, startLoop } from "#platform/board/board-part.ts";
+import { isInstalled } from "#platform/host/run-command.ts";
 
 const checkMs = 9 * pulseMs;
 /** The required programs. The name server and the proxy are checked by their own parts. */

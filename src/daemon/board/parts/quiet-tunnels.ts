@@ -1,19 +1,19 @@
 /** Connects the mesh with the board's link and Node, which tunnels need in order to be silent while they are not used. */
 
-import { placeReport } from "../../../api/board-place.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import type { BoardNetwork } from "../../../network/board-network.ts";
-import type { QuietPathPorts } from "../../../network/ports.ts";
-import type { QuietPathsOptions } from "../../../network/reachability/quiet-paths.ts";
-import { findFirstPlace } from "../../../network/render/mesh.ts";
-import { readPathReport } from "../../../network/render/relays.ts";
-import type { BoardPartContext } from "../../../platform/board/board-part.ts";
-import { votersOfSlice } from "../../../platform/board/read-slice.ts";
-import { ownLanReader } from "../../../platform/host/network/own-lan.ts";
-import { runCommand } from "../../../platform/host/run-command.ts";
-import { listTalkers } from "../../../platform/nftables/connections.ts";
-import { createDoorbell } from "../../../platform/wireguard/doorbell.ts";
-import { receivedNoteSchema, type SentNote } from "../../../protocol/tunnel-notes.ts";
+import { placeReport } from "#api/board-place.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { BoardNetwork } from "#network/board-network.ts";
+import type { QuietPathPorts } from "#network/ports.ts";
+import type { QuietPathsOptions } from "#network/reachability/quiet-paths.ts";
+import { findFirstPlace } from "#network/render/mesh.ts";
+import { readPathReport } from "#network/render/relays.ts";
+import type { BoardPartContext } from "#platform/board/board-part.ts";
+import { votersOfSlice } from "#platform/board/read-slice.ts";
+import { ownLanReader } from "#platform/host/network/own-lan.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { listTalkers } from "#platform/nftables/connections.ts";
+import { createDoorbell } from "#platform/wireguard/doorbell.ts";
+import { receivedNoteSchema, type SentNote } from "#protocol/tunnel-notes.ts";
 
 type Context = BoardPartContext<unknown>;
 

@@ -1,13 +1,13 @@
 /** Reports a network of the board, such as a hotspot, that has addresses which the fleet uses. */
 
-import { serviceRangeOf } from "../../../api/services/service-range.ts";
-import { rangeFaults } from "../../../doctor/checks/ranges.ts";
-import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { bridgeName, tunnelName } from "../../../network/ports.ts";
-import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
-import { parseMainTable } from "../../../platform/host/doctor/route-facts.ts";
-import { readKernelFile } from "../../../platform/host/measurements/kernel-text.ts";
+import { serviceRangeOf } from "#api/services/service-range.ts";
+import { rangeFaults } from "#doctor/checks/ranges.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { bridgeName, tunnelName } from "#network/ports.ts";
+import { type BoardPartContext, definePart, type RunningPart, startLoop } from "#platform/board/board-part.ts";
+import { parseMainTable } from "#platform/host/doctor/route-facts.ts";
+import { readKernelFile } from "#platform/host/measurements/kernel-text.ts";
 
 const checkMs = 9 * pulseMs;
 

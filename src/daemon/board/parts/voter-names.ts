@@ -1,13 +1,13 @@
 /** Spreads the voters' further names: a voter reports its own, and every board keeps those of all voters. */
-import { serverNamesAnnotation } from "../../../api/mesh-annotations.ts";
-import { parseEndpoint } from "../../../lib/endpoint.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { PartLoop } from "../../../lib/parts/part-loop.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import type { MeshNode } from "../../../network/render/mesh.ts";
-import { type ContextFor, definePart, type RunningPart } from "../../../platform/board/board-part.ts";
-import { nodesOfSlice, votersOfSlice } from "../../../platform/board/read-slice.ts";
-import { listNamedEndpoints } from "../../../platform/host/voter-names.ts";
+import { serverNamesAnnotation } from "#api/mesh-annotations.ts";
+import { parseEndpoint } from "#lib/endpoint.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { PartLoop } from "#lib/parts/part-loop.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { MeshNode } from "#network/render/mesh.ts";
+import { type ContextFor, definePart, type RunningPart } from "#platform/board/board-part.ts";
+import { nodesOfSlice, votersOfSlice } from "#platform/board/read-slice.ts";
+import { listNamedEndpoints } from "#platform/host/voter-names.ts";
 import { namedVotersFeed, voterNamesFeed } from "../board-services.ts";
 
 /** The most names that a board tries for each voter. A name that leads nowhere delays the next attempt by 2 s. */

@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { partContext } from "../../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { startWrites } from "./writes.ts";
 
 const containerId = "c0".repeat(32);

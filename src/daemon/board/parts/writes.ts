@@ -2,7 +2,7 @@
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { diskWritesService } from "../../../agent/agent-services.ts";
+import { diskWritesService } from "#agent/agent-services.ts";
 import {
   addSample,
   averageWrites,
@@ -13,23 +13,23 @@ import {
   isWearing,
   type WriteSample,
   writerKinds,
-} from "../../../agent/disk/disk-writes.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { podOwner } from "../../../api/rules/pod-owner.ts";
-import { pulseMs } from "../../../lib/clock.ts";
-import type { Outcome, PartContext } from "../../../lib/parts/part-loop.ts";
-import { definePart, startLoop } from "../../../platform/board/board-part.ts";
-import { directoryRoot } from "../../../platform/host/doctor/directory-root.ts";
-import { findDiskOfPath } from "../../../platform/host/doctor/storage-facts.ts";
-import { readKernelFile } from "../../../platform/host/measurements/kernel-text.ts";
+} from "#agent/disk/disk-writes.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { pulseMs } from "#lib/clock.ts";
+import type { Outcome, PartContext } from "#lib/parts/part-loop.ts";
+import { definePart, startLoop } from "#platform/board/board-part.ts";
+import { directoryRoot } from "#platform/host/doctor/directory-root.ts";
+import { findDiskOfPath } from "#platform/host/doctor/storage-facts.ts";
+import { readKernelFile } from "#platform/host/measurements/kernel-text.ts";
 import {
   addToTally,
   emptyTally,
   type ProcessTable,
   readProcessTable,
-} from "../../../platform/host/measurements/writer-tally.ts";
-import { readRunRecord, writeRunRecord } from "../../../platform/host/run-record.ts";
-import type { DiskWrites } from "../../../protocol/telemetry/node-telemetry.ts";
+} from "#platform/host/measurements/writer-tally.ts";
+import { readRunRecord, writeRunRecord } from "#platform/host/run-record.ts";
+import type { DiskWrites } from "#protocol/telemetry/node-telemetry.ts";
 
 export const writesPart = definePart({
   name: "writes",

@@ -4,10 +4,10 @@ import { existsSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import type { BoardOfFleet } from "../../../cli/local/local-pods.ts";
-import { kubeconfigUser } from "../../../platform/host/clients/administrator.ts";
-import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
+import type { BoardOfFleet } from "#cli/local/local-pods.ts";
+import { kubeconfigUser } from "#platform/host/clients/administrator.ts";
+import { certificateSha256 } from "#platform/pki/fingerprint.ts";
 
 /** The directory with the board's identity (`alone` for static pods without a fleet); undefined if this is no board. */
 export function boardDataDir(dataDir: string): string | undefined {

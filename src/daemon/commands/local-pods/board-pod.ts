@@ -1,12 +1,12 @@
 /** Joins the containers in the engine with the stored specifications, and summarizes each pod. Pure. */
-import { findLatestContainer, type ObservedPod, observePod, observePods } from "../../../agent/pod/observed-pod.ts";
-import { hasFailed, hasFinished } from "../../../agent/pod/progress.ts";
-import { restartAtMs, restartPolicyOf, shouldRestart } from "../../../agent/pod/restart.ts";
-import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
-import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
-import { containersOf, isTerminating, sidecarsOf } from "../../../api/kinds/pod-state.ts";
-import type { LocalPod } from "../../../cli/local/local-pods.ts";
-import { kernelMs, msBetween } from "../../../lib/dates.ts";
+import { findLatestContainer, type ObservedPod, observePod, observePods } from "#agent/pod/observed-pod.ts";
+import { hasFailed, hasFinished } from "#agent/pod/progress.ts";
+import { restartAtMs, restartPolicyOf, shouldRestart } from "#agent/pod/restart.ts";
+import type { RuntimeContainer } from "#agent/ports/runtime.ts";
+import { type Pod, podSchema } from "#api/kinds/pod.ts";
+import { containersOf, isTerminating, sidecarsOf } from "#api/kinds/pod-state.ts";
+import type { LocalPod } from "#cli/local/local-pods.ts";
+import { kernelMs, msBetween } from "#lib/dates.ts";
 
 export interface BoardPod {
   readonly pod: Pod;

@@ -1,9 +1,9 @@
 /** Connects a command in a container to the streams of this process. */
 import { once } from "node:events";
-import type { RuntimeSession } from "../../../agent/ports/runtime.ts";
-import type { LocalCommand } from "../../../cli/local/local-pods.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import type { Terminal } from "../../../platform/host/clients/exec-client.ts";
+import type { RuntimeSession } from "#agent/ports/runtime.ts";
+import type { LocalCommand } from "#cli/local/local-pods.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { Terminal } from "#platform/host/clients/exec-client.ts";
 
 const closeTimeoutMs = 3_000;
 

@@ -1,20 +1,20 @@
 /** `bramble local` and the commands that fall back to it, beside a real agent on a simulated engine. */
 import { PassThrough, Readable } from "node:stream";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../test/support/agent/test-board.ts";
-import { brambleCommand } from "../../../../test/support/cli/bramble-command.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { label } from "../../../agent/pod/observed-pod.ts";
-import { ApiError } from "../../../api/api-error.ts";
-import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
-import { toErrorStatus } from "../../../apiserver/error-reply.ts";
-import { withDeadline } from "../../../apiserver/storage/with-deadline.ts";
-import type { CliActions } from "../../../cli/cli-actions.ts";
-import { FleetUnreachableError } from "../../../lib/errors.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { systemClock } from "../../../platform/host/system-clock.ts";
-import { NoLeaderError } from "../../../replication/ports.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type Pod, podSchema } from "#api/kinds/pod.ts";
+import { toErrorStatus } from "#apiserver/error-reply.ts";
+import { withDeadline } from "#apiserver/storage/with-deadline.ts";
+import type { CliActions } from "#cli/cli-actions.ts";
+import { FleetUnreachableError } from "#lib/errors.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { NoLeaderError } from "#replication/ports.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { brambleCommand } from "#test/support/cli/bramble-command.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { enginePods } from "./engine-pods.ts";
 import type { LocalContext } from "./local-context.ts";
 

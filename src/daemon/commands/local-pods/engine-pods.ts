@@ -1,11 +1,11 @@
 /** Implements `LocalPods` with the board's container engine. */
-import { label } from "../../../agent/pod/observed-pod.ts";
-import { findContainerForLog } from "../../../agent/streams/find-pod.ts";
-import type { LocalCommand, LocalLogOptions, LocalPods } from "../../../cli/local/local-pods.ts";
-import { kernelNow } from "../../../lib/clock.ts";
-import { kernelMs } from "../../../lib/dates.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { requireTerminal } from "../../../platform/host/clients/exec-client.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { findContainerForLog } from "#agent/streams/find-pod.ts";
+import type { LocalCommand, LocalLogOptions, LocalPods } from "#cli/local/local-pods.ts";
+import { kernelNow } from "#lib/clock.ts";
+import { kernelMs } from "#lib/dates.ts";
+import { UsageError } from "#lib/errors.ts";
+import { requireTerminal } from "#platform/host/clients/exec-client.ts";
 import { type BoardPod, listPods, localPodStatus } from "./board-pod.ts";
 import { connectTerminal } from "./connect-terminal.ts";
 import { type LocalContext, readPodState, withEngineTimeout } from "./local-context.ts";

@@ -1,11 +1,11 @@
 /** The context of the local commands, and their requests to the engine, each with a timeout. */
-import { label, observePod } from "../../../agent/pod/observed-pod.ts";
-import type { Runtime } from "../../../agent/ports/runtime.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { DeadlineError, withDeadline } from "../../../apiserver/storage/with-deadline.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import type { Terminal } from "../../../platform/host/clients/exec-client.ts";
+import { label, observePod } from "#agent/pod/observed-pod.ts";
+import type { Runtime } from "#agent/ports/runtime.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { DeadlineError, withDeadline } from "#apiserver/storage/with-deadline.ts";
+import type { Clock } from "#lib/clock.ts";
+import { UsageError } from "#lib/errors.ts";
+import type { Terminal } from "#platform/host/clients/exec-client.ts";
 import { type BoardPod, boardPod } from "./board-pod.ts";
 
 export interface LocalContext {

@@ -1,13 +1,13 @@
 /** Decides which containers a restart stops, and refuses a restart after which the agent would not start them. Pure. */
-import type { PodContainer } from "../../../agent/pod/observed-pod.ts";
-import { hasFinished } from "../../../agent/pod/progress.ts";
-import { restartAtMs, restartDelayMs, restartPolicyOf, shouldRestart } from "../../../agent/pod/restart.ts";
-import type { Container } from "../../../api/kinds/container.ts";
-import { containersOf, isTerminating } from "../../../api/kinds/pod-state.ts";
-import { shortDuration } from "../../../api/printing.ts";
-import type { RestartOptions } from "../../../cli/local/local-pods.ts";
-import { kernelDate } from "../../../lib/dates.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { PodContainer } from "#agent/pod/observed-pod.ts";
+import { hasFinished } from "#agent/pod/progress.ts";
+import { restartAtMs, restartDelayMs, restartPolicyOf, shouldRestart } from "#agent/pod/restart.ts";
+import type { Container } from "#api/kinds/container.ts";
+import { containersOf, isTerminating } from "#api/kinds/pod-state.ts";
+import { shortDuration } from "#api/printing.ts";
+import type { RestartOptions } from "#cli/local/local-pods.ts";
+import { kernelDate } from "#lib/dates.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type BoardPod, localPodStatus } from "./board-pod.ts";
 
 export interface ContainerRestart {

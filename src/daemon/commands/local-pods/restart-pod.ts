@@ -2,12 +2,12 @@
  * Restarts a pod: stops its containers, and waits until the agent has started new ones. The sandbox stays, and with it
  * the pod's address and network.
  */
-import { runProbeAction } from "../../../agent/probes/probe-action.ts";
-import { shortDuration } from "../../../api/printing.ts";
-import type { RestartOptions } from "../../../cli/local/local-pods.ts";
-import { delay, kernelNow } from "../../../lib/clock.ts";
-import { kernelMs } from "../../../lib/dates.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import { runProbeAction } from "#agent/probes/probe-action.ts";
+import { shortDuration } from "#api/printing.ts";
+import type { RestartOptions } from "#cli/local/local-pods.ts";
+import { delay, kernelNow } from "#lib/clock.ts";
+import { kernelMs } from "#lib/dates.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { BoardPod } from "./board-pod.ts";
 import {
   awaitWithTimeout,

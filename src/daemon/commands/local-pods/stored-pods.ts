@@ -4,15 +4,15 @@
  */
 import { copyFile, mkdir, mkdtemp, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { viewSlice } from "../../../agent/slice/slice-view.ts";
-import { readKeptManifests } from "../../../agent/static-pods/kept-manifests.ts";
-import { parseStaticPods } from "../../../agent/static-pods/manifest-pods.ts";
-import type { Pod } from "../../../api/kinds/pod.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { LevelSliceStore } from "../../../platform/level/level-slice-store.ts";
-import { loadNativeAddon } from "../../../platform/level/native-part.ts";
-import type { SecretCipher } from "../../../platform/level/slice-record.ts";
-import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
+import { viewSlice } from "#agent/slice/slice-view.ts";
+import { readKeptManifests } from "#agent/static-pods/kept-manifests.ts";
+import { parseStaticPods } from "#agent/static-pods/manifest-pods.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { LevelSliceStore } from "#platform/level/level-slice-store.ts";
+import { loadNativeAddon } from "#platform/level/native-part.ts";
+import type { SecretCipher } from "#platform/level/slice-record.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
 
 const copyAttemptsMax = 3;
 /** Secrets are not needed, so they stay encrypted and are skipped. */

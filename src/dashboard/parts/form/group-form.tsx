@@ -3,8 +3,8 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
-import { formatBoardNames } from "../../../lib/board-names.ts";
-import { inParallel } from "../../../lib/in-parallel.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import type { KubeApi } from "../../link/kube-api.ts";
 import { formatCount } from "../../state/format-values.ts";
 import { session } from "../../store.ts";

@@ -1,9 +1,9 @@
 /** Objects as YAML, without their defaults and the fields that the server writes, and without the values of Secrets. */
-import { lastAppliedAnnotation } from "../../../api/meta/last-applied-annotation.ts";
-import { isPlainObject } from "../../../api/meta/schema.ts";
-import { plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
-import type { JsonObject } from "../../../api-machinery/patch/json-value.ts";
-import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
+import { lastAppliedAnnotation } from "#api/meta/last-applied-annotation.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import type { JsonObject } from "#api-machinery/patch/json-value.ts";
+import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
 import { removeDefaults } from "../../state/remove-defaults.ts";
 
 const serverFields = ["managedFields", "resourceVersion", "uid", "generation", "creationTimestamp"];

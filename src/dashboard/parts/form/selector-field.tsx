@@ -1,7 +1,7 @@
 /** A field for a label selector, which says what boards it selects while the user types. */
-import { matchesRequirements } from "../../../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../../api/selectors/parse-label-selector.ts";
-import { formatBoardNames } from "../../../lib/board-names.ts";
+import { matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { formatCount } from "../../state/format-values.ts";
 import { boardsByName } from "../../store.ts";
 import { TextField, type TextFieldProps } from "./fields.tsx";

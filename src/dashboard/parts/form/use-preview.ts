@@ -1,8 +1,8 @@
 /** Keeps the preview of a form's changes up to date while the user types. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { hasStatus, httpStatus } from "../../../api/send-request.ts";
-import { FieldError, UsageError } from "../../../lib/errors.ts";
+import { hasStatus, httpStatus } from "#api/send-request.ts";
+import { FieldError, UsageError } from "#lib/errors.ts";
 import type { PreviewedChange } from "../../link/planned-change.ts";
 import type { Manifest } from "../../link/read-manifests.ts";
 import type { Route } from "../../routes.ts";

@@ -1,6 +1,6 @@
 /** Who can get into the fleet. `#/access/new` is the form that lets a person in. */
 import { useSignal } from "@preact/signals";
-import type { Credential } from "../../../protocol/access/credential.ts";
+import type { Credential } from "#protocol/access/credential.ts";
 import { administerFleet } from "../../link/administer-fleet.ts";
 import { type Access, readAccess } from "../../link/read-access.ts";
 import { useIsAllowed } from "../../parts/actions.tsx";

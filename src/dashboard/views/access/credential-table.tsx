@@ -1,6 +1,6 @@
 /** A table of credentials, each with its rights in plain words and a button that takes it away. */
-import { endedGrantNote } from "../../../protocol/access/account-grants.ts";
-import type { Credential } from "../../../protocol/access/credential.ts";
+import { endedGrantNote } from "#protocol/access/account-grants.ts";
+import type { Credential } from "#protocol/access/credential.ts";
 import { administerFleet } from "../../link/administer-fleet.ts";
 import { ActionButton, showNotice } from "../../parts/actions.tsx";
 import { ColumnHeads } from "../../parts/column-heads.tsx";

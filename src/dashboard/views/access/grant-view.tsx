@@ -1,10 +1,10 @@
 /** Gives a person access, as `bramble access grant` does, and then shows a sign-in link to hand over. */
 import { useSignal } from "@preact/signals";
-import { dnsLabel } from "../../../api/validation/names.ts";
-import { UsageError } from "../../../lib/errors.ts";
-import { accessGrants, buildGrant, listGrantBindings, listGrants } from "../../../protocol/access/account-grants.ts";
-import { listBindings, rbacVersion } from "../../../protocol/access/bindings.ts";
-import { describeWiderRights, fleetWideWarning } from "../../../protocol/access/wider-rights.ts";
+import { dnsLabel } from "#api/validation/names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { accessGrants, buildGrant, listGrantBindings, listGrants } from "#protocol/access/account-grants.ts";
+import { listBindings, rbacVersion } from "#protocol/access/bindings.ts";
+import { describeWiderRights, fleetWideWarning } from "#protocol/access/wider-rights.ts";
 import { administerFleet } from "../../link/administer-fleet.ts";
 import type { KubeApi } from "../../link/kube-api.ts";
 import type { PlannedChange } from "../../link/planned-change.ts";

@@ -1,6 +1,6 @@
 /** Creates a link and a token with which the holder of a grant signs in. Neither can be shown again. */
 import { useEffect, useRef } from "preact/hooks";
-import { createInvitation, linkMinutes } from "../../../protocol/access/sign-in-links.ts";
+import { createInvitation, linkMinutes } from "#protocol/access/sign-in-links.ts";
 import { secureRandom } from "../../link/secure-random.ts";
 import { Command } from "../../parts/command.tsx";
 import { Answered, useAnswer } from "../../parts/use-answer.tsx";

@@ -1,5 +1,5 @@
 /** What both tables of boards have: the button for a new board, and the cells for a name and a temperature. */
-import { isSignalWeak } from "../../../protocol/telemetry/board-connection.ts";
+import { isSignalWeak } from "#protocol/telemetry/board-connection.ts";
 import { mayInvite } from "../../link/may-invite.ts";
 import { useIsAllowed } from "../../parts/actions.tsx";
 import { Badge } from "../../parts/figures.tsx";

@@ -1,5 +1,5 @@
 /** The card with the versions that one board runs. */
-import { type BoardVersion, sortNotableFirst } from "../../../protocol/telemetry/board-versions.ts";
+import { type BoardVersion, sortNotableFirst } from "#protocol/telemetry/board-versions.ts";
 import { Sections } from "../../extension.tsx";
 import { ApplicationLink } from "../../parts/application-link.tsx";
 import { Age } from "../../parts/figures.tsx";

@@ -1,8 +1,8 @@
 /** All boards, with filters that live in the address, and actions for those that are ticked. */
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { type BoardMark, boardMarks } from "../../../protocol/telemetry/board-list.ts";
-import { createBoardSearch } from "../../../protocol/telemetry/search-boards.ts";
+import { type BoardMark, boardMarks } from "#protocol/telemetry/board-list.ts";
+import { createBoardSearch } from "#protocol/telemetry/search-boards.ts";
 import { Sections } from "../../extension.tsx";
 import { Choices, Filter, Nothing, Page } from "../../parts/page.tsx";
 import { type BoardsQuery, hrefOf } from "../../routes.ts";

@@ -1,6 +1,6 @@
 /** Sets or removes one label on several boards. */
 import { useSignal } from "@preact/signals";
-import { apiPath } from "../../../api/api-path.ts";
+import { apiPath } from "#api/api-path.ts";
 import type { KubeApi } from "../../link/kube-api.ts";
 import { CheckField, TextField } from "../../parts/form/fields.tsx";
 import { GroupForm, runOnEach } from "../../parts/form/group-form.tsx";

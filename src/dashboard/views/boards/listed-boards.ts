@@ -1,6 +1,6 @@
 /** The boards with their versions, computed once for all views that show them. */
 import { computed, signal } from "@preact/signals";
-import { listBoardVersions } from "../../../protocol/telemetry/board-versions.ts";
+import { listBoardVersions } from "#protocol/telemetry/board-versions.ts";
 import type { BoardsQuery } from "../../routes.ts";
 import { type BoardRow, buildBoardRows } from "../../state/board-rows.ts";
 import { boardsByName, currentMoment, pods, workloads } from "../../store.ts";

@@ -1,7 +1,7 @@
 /** A table of boards with their sites, labels and versions. Each row can be ticked. */
 import type { Signal } from "@preact/signals";
-import { findSite, listOwnLabels } from "../../../protocol/telemetry/board-list.ts";
-import { sortNotableFirst } from "../../../protocol/telemetry/board-versions.ts";
+import { findSite, listOwnLabels } from "#protocol/telemetry/board-list.ts";
+import { sortNotableFirst } from "#protocol/telemetry/board-versions.ts";
 import { Age, BoardBadge, Meter } from "../../parts/figures.tsx";
 import { LongTable } from "../../parts/long-table.tsx";
 import { memo } from "../../parts/memo.tsx";

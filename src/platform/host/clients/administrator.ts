@@ -2,12 +2,12 @@
 import { X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import { delimiter, join } from "node:path";
-import type { AdministratorFiles, ExecRequest, FleetConnection, Place } from "../../../cli/cli-actions.ts";
-import { defaultDataDir } from "../../../cli/shared-options.ts";
-import { FleetUnreachableError, hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
-import { lifetimes } from "../../../lib/lifetimes.ts";
-import { readUserFile } from "../../../lib/read-user-file.ts";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import type { AdministratorFiles, ExecRequest, FleetConnection, Place } from "#cli/cli-actions.ts";
+import { defaultDataDir } from "#cli/shared-options.ts";
+import { FleetUnreachableError, hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { readUserFile } from "#lib/read-user-file.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import { certificateSha256 } from "../../pki/fingerprint.ts";
 import { FleetDirectory } from "../fleet-directory.ts";
 import { systemClock } from "../system-clock.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { findRespondingVoter } from "./answering-voter.ts";
 
 /** Voters that answer after so many milliseconds, refuse at once, say nothing, or have a new CA. */

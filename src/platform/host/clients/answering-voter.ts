@@ -1,5 +1,5 @@
-import { type Clock, delay } from "../../../lib/clock.ts";
-import { FleetUnreachableError, messageOf } from "../../../lib/errors.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { FleetUnreachableError, messageOf } from "#lib/errors.ts";
 import { serverCertificateError } from "./server-certificate-error.ts";
 
 /** The total time to wait for an answer from any voter. */

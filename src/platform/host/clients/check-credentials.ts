@@ -1,6 +1,6 @@
 /** Checks a kubeconfig's certificates and key before they are used, because OpenSSL's errors name neither file nor field. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { UsageError } from "../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { KubeconfigFile, KubeconfigUser } from "./read-kubeconfig.ts";
 
 const parseCertificate = (pem: string) => new X509Certificate(pem);

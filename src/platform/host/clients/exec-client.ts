@@ -2,8 +2,8 @@
 import { Readable, Writable } from "node:stream";
 import type WebSocket from "ws";
 import { z } from "zod";
-import type { CommandOutput } from "../../../cli/cli-actions.ts";
-import { UsageError } from "../../../lib/errors.ts";
+import type { CommandOutput } from "#cli/cli-actions.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { KubeconfigUser } from "./read-kubeconfig.ts";
 import { openVoterSocket } from "./voter-socket.ts";
 

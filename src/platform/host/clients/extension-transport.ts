@@ -3,8 +3,8 @@ import { lookup as lookupName } from "node:dns";
 import type { ClientRequest } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
 import { isIP, isIPv6, type LookupFunction } from "node:net";
-import type { ExtensionRequest, ExtensionTransport } from "../../../apiserver/extensions/ports.ts";
-import { isProxyable } from "../../../apiserver/streams/proxy/proxyable-address.ts";
+import type { ExtensionRequest, ExtensionTransport } from "#apiserver/extensions/ports.ts";
+import { isProxyable } from "#apiserver/streams/proxy/proxyable-address.ts";
 import { createProxyAgent } from "../../http/proxy-agent.ts";
 
 export interface ExtensionTransportOptions {

@@ -1,11 +1,11 @@
 /** `bramble port-forward`: carries each local connection to a pod's port over a WebSocket of its own. */
 import { once } from "node:events";
 import type { Socket } from "node:net";
-import { ApiError } from "../../../api/api-error.ts";
-import type { AdministratorFiles, CliContext, PortForwardRequest } from "../../../cli/cli-actions.ts";
-import { joinHostAndPort } from "../../../lib/endpoint.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { halfCloseProtocol } from "../../../protocol/port-forward.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { AdministratorFiles, CliContext, PortForwardRequest } from "#cli/cli-actions.ts";
+import { joinHostAndPort } from "#lib/endpoint.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { halfCloseProtocol } from "#protocol/port-forward.ts";
 import { findStreamVoter } from "./administrator.ts";
 import { sendInput, writeWithBackpressure } from "./exec-client.ts";
 import { LocalListeners } from "./local-listeners.ts";

@@ -4,8 +4,8 @@ import { createServer } from "node:https";
 import { type AddressInfo, Socket } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { TestFleet } from "../../../../test/support/platform/mqtt/test-fleet.ts";
-import type { ApiWatchEvent } from "../../../api/exchange.ts";
+import type { ApiWatchEvent } from "#api/exchange.ts";
+import { TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 import { HttpsTransport } from "./https-transport.ts";
 
 const fleet = await TestFleet.create();

@@ -3,10 +3,10 @@
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
-import { ApiError } from "../../../api/api-error.ts";
-import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent } from "../../../api/exchange.ts";
-import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/errors.ts";
-import { readJsonLines } from "../../../protocol/json-lines.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent } from "#api/exchange.ts";
+import { FleetUnreachableError, messageOf, UsageError } from "#lib/errors.ts";
+import { readJsonLines } from "#protocol/json-lines.ts";
 import { localNetworkHint } from "../local-network-hint.ts";
 import { describeInspection, findProxyWay, ProxyError } from "../network/proxy-tunnel.ts";
 import { isForeignCertificate, serverCertificateError } from "./server-certificate-error.ts";

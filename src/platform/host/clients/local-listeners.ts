@@ -1,8 +1,8 @@
 /** The local TCP ports of a command that forwards connections. They are closed together. */
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
-import { joinHostAndPort } from "../../../lib/endpoint.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { joinHostAndPort } from "#lib/endpoint.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 
 export class LocalListeners implements Disposable {
   readonly #servers: Server[] = [];

@@ -1,7 +1,7 @@
 /** Says how a command gets a fleet. The advice depends on the machine, whose files are below `root`. */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { defaultDataDir } from "../../../cli/shared-options.ts";
+import { defaultDataDir } from "#cli/shared-options.ts";
 import { FleetDirectory } from "../fleet-directory.ts";
 import { hasServiceUnit } from "../service-unit.ts";
 import { listSavedKubeconfigs } from "./saved-kubeconfigs.ts";

@@ -1,10 +1,10 @@
 /** Parses the text of one kubeconfig. Lenient, as entries may be for other clusters; required fields are checked on use. */
-import { readSimpleYaml } from "../../../api-machinery/yaml/simple-yaml.ts";
-import { parseYaml } from "../../../api-machinery/yaml/yaml-document.ts";
-import { yamlValue } from "../../../api-machinery/yaml/yaml-value.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { JsonFields } from "../../../lib/json-fields.ts";
-import { parseJsonOrUndefined } from "../../../lib/parse-json.ts";
+import { readSimpleYaml } from "#api-machinery/yaml/simple-yaml.ts";
+import { parseYaml } from "#api-machinery/yaml/yaml-document.ts";
+import { yamlValue } from "#api-machinery/yaml/yaml-value.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { JsonFields } from "#lib/json-fields.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
 
 const clusterKeys = ["server", "certificate-authority-data", "certificate-authority"] as const;
 const userKeys = [

@@ -5,7 +5,7 @@ import { dirname, join, posix } from "node:path";
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import tarStream, { type Pack } from "tar-stream";
-import { ignoreMissingPath } from "../../../lib/errors.ts";
+import { ignoreMissingPath } from "#lib/errors.ts";
 
 type Warn = (line: string) => void;
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { textOfBytes } from "../../../lib/text-of-bytes.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import { createFleetAuthority } from "../../pki/fleet-authority.ts";
 import { writeKubeconfig } from "./kubeconfig.ts";
 import { readKubeconfig, readKubeconfigs } from "./read-kubeconfig.ts";

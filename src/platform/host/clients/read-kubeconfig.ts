@@ -2,8 +2,8 @@
 import { X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, resolve } from "node:path";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { readUserFile } from "../../../lib/read-user-file.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { readUserFile } from "#lib/read-user-file.ts";
 import type { Place, VoterPlace } from "./kubeconfig.ts";
 import { type Kubeconfig, parseKubeconfig } from "./parse-kubeconfig.ts";
 

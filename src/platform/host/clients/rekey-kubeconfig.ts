@@ -1,9 +1,9 @@
 /** Saves the credentials of a rekey for the user who asked for it. */
 import { realpath, rm } from "node:fs/promises";
-import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
-import type { KubeconfigTarget } from "../../../cli/rekey-command.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import type { RekeyAnswer } from "../../../protocol/rekey-exchange.ts";
+import type { AdministratorFiles } from "#cli/cli-actions.ts";
+import type { KubeconfigTarget } from "#cli/rekey-command.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import type { RekeyAnswer } from "#protocol/rekey-exchange.ts";
 import { writeDurably } from "../write-durably.ts";
 import { loadKubeconfigFiles } from "./administrator.ts";
 import { toBase64, writeKubeconfig } from "./kubeconfig.ts";

@@ -1,12 +1,12 @@
 /** Renews the administrator's certificate of a kubeconfig, and saves it where it came from. */
 import { X509Certificate } from "node:crypto";
-import { hasStatus, httpStatus } from "../../../api/send-request.ts";
-import { createSender } from "../../../client/reply.ts";
-import { FleetUnreachableError, messageOf, UsageError } from "../../../lib/errors.ts";
-import { formatDay } from "../../../lib/format-day.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
-import { renewAdministratorPath, replaceKubeconfigAdvice } from "../../../protocol/certificates-exchange.ts";
-import { renewAnswerSchema } from "../../../protocol/operations-exchange.ts";
+import { hasStatus, httpStatus } from "#api/send-request.ts";
+import { createSender } from "#client/reply.ts";
+import { FleetUnreachableError, messageOf, UsageError } from "#lib/errors.ts";
+import { formatDay } from "#lib/format-day.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { renewAdministratorPath, replaceKubeconfigAdvice } from "#protocol/certificates-exchange.ts";
+import { renewAnswerSchema } from "#protocol/operations-exchange.ts";
 import { HttpsTransport } from "./https-transport.ts";
 import type { KubeconfigFile, KubeconfigUser } from "./read-kubeconfig.ts";
 import { saveCertificate } from "./save-certificate.ts";

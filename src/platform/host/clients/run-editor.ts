@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { UsageError } from "../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 
 /** Opens a file in the editor that kubectl would use, and waits until it ends. Throws `UsageError` if it fails. */
 export async function runEditor(path: string): Promise<void> {

@@ -2,7 +2,7 @@
 import { readdir } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { ignoreMissingPath } from "../../../lib/errors.ts";
+import { ignoreMissingPath } from "#lib/errors.ts";
 
 export function kubeDirectory(): string {
   return join(homedir(), ".kube");

@@ -1,5 +1,5 @@
 /** Explains a server that answers with a certificate which the client does not accept. */
-import { FleetUnreachableError, hasErrorCode } from "../../../lib/errors.ts";
+import { FleetUnreachableError, hasErrorCode } from "#lib/errors.ts";
 
 const codes = [
   "SELF_SIGNED_CERT_IN_CHAIN",

@@ -1,7 +1,7 @@
 /** The agents for HTTPS requests to a voter, directly or through this process's proxy. */
 import { Agent, type AgentOptions, type RequestOptions } from "node:https";
 import type { Duplex } from "node:stream";
-import { assert } from "../../../lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { identityOf } from "../../pki/peer-identity.ts";
 import { openTunnel } from "../network/proxy-tunnel.ts";
 

@@ -1,9 +1,9 @@
 /** Opens a WebSocket to a voter of the fleet, as a board or as the user of a kubeconfig. */
 import type { Duplex } from "node:stream";
 import WebSocket, { createWebSocketStream } from "ws";
-import { ApiError } from "../../../api/api-error.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { parseJsonOrUndefined } from "../../../lib/parse-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
 import type { KubeconfigUser } from "./read-kubeconfig.ts";
 import { VoterAgent, type VoterAgentOptions } from "./voter-agent.ts";
 

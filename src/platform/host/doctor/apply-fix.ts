@@ -1,6 +1,6 @@
-import { type AppliedFix, describeStep, type Finding } from "../../../doctor/finding.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import { type AppliedFix, describeStep, type Finding } from "#doctor/finding.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { messageOf } from "#lib/errors.ts";
 
 /** Runs the steps of a finding's fix. Stops at the first failure, and reports it in the result. */
 export async function applyFix(root: HostRoot, { check, steps = [] }: Finding): Promise<AppliedFix> {

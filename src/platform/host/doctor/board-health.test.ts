@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { type FakeRoot, fakeRoot } from "../../../../test/support/platform/host/fake-root.ts";
+import { type FakeRoot, fakeRoot } from "#test/support/platform/host/fake-root.ts";
 import { readPowerFacts } from "./board-health.ts";
 
 const throttled = { "/sys/devices/platform/soc/soc:firmware/get_throttled": "50005\n" };

@@ -1,7 +1,7 @@
 /** Reads the board's sensors, clocks and names for the doctor. */
-import type { ClockFacts, PowerFacts, SystemFacts } from "../../../doctor/facts.ts";
-import { imageLimitsPath } from "../../../doctor/image-limits.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
+import type { ClockFacts, PowerFacts, SystemFacts } from "#doctor/facts.ts";
+import { imageLimitsPath } from "#doctor/image-limits.ts";
+import type { HostRoot } from "#doctor/ports.ts";
 import { readTemperature, readVoltageAlarm, throttledPath } from "../measurements/sensors.ts";
 import { hasBatteryClock, timesyncPath } from "./clock-keeper.ts";
 import type { Process } from "./processes.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import type { FleetFacts } from "../../../doctor/facts.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
-import { parseEndpoint } from "../../../lib/endpoint.ts";
+import type { FleetFacts } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { parseEndpoint } from "#lib/endpoint.ts";
 import { askBrokerLimit } from "../../mqtt/shared/broker-limit.ts";
 import type { BoardIdentity } from "../board-identity.ts";
 

@@ -1,5 +1,5 @@
-import type { HostRoot } from "../../../doctor/ports.ts";
-import { clockFloorMs } from "../../../lib/fleet-clock.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { clockFloorMs } from "#lib/fleet-clock.ts";
 
 /** systemd-timesyncd creates this file when it first reaches a time server after boot. */
 export const timesyncPath = "/run/systemd/timesync/synchronized";

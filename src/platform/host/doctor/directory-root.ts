@@ -1,6 +1,6 @@
 import { access, constants, mkdir, readdir, readFile, readlink, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { HostRoot } from "../../../doctor/ports.ts";
+import type { HostRoot } from "#doctor/ports.ts";
 import { type RunCommand, runCommand } from "../run-command.ts";
 import { writeDurably } from "../write-durably.ts";
 

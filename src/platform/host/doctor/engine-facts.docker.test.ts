@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { testEngine } from "../../../../test/support/test-engine.ts";
+import { testEngine } from "#test/support/test-engine.ts";
 import { engineSocketPath } from "../../docker/engine-socket.ts";
 import { readEngineFacts } from "./engine-facts.ts";
 

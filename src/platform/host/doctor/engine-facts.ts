@@ -1,6 +1,6 @@
 import { z } from "zod";
-import type { EngineFacts } from "../../../doctor/facts.ts";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import type { EngineFacts } from "#doctor/facts.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { fetchShortBody } from "../../http/http-exchange.ts";
 
 const answerMsMax = 10_000;

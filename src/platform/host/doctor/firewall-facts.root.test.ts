@@ -1,10 +1,10 @@
 /** The doctor's advice on real firewalls: after its commands, real packets pass and the finding is gone. */
 import { afterEach, expect, it } from "vitest";
-import { healthyBoard } from "../../../../test/support/doctor/healthy-board.ts";
-import { type BareBoard, inSandbox, startBareBoard } from "../../../../test/support/platform/host/bare-board.ts";
-import { answerIn, ask } from "../../../../test/support/platform/host/traffic.ts";
-import { checkFirewall } from "../../../doctor/checks/firewall.ts";
-import { describeStep } from "../../../doctor/finding.ts";
+import { checkFirewall } from "#doctor/checks/firewall.ts";
+import { describeStep } from "#doctor/finding.ts";
+import { healthyBoard } from "#test/support/doctor/healthy-board.ts";
+import { type BareBoard, inSandbox, startBareBoard } from "#test/support/platform/host/bare-board.ts";
+import { answerIn, ask } from "#test/support/platform/host/traffic.ts";
 import { readFirewall } from "./firewall-facts.ts";
 
 const boards: BareBoard[] = [];

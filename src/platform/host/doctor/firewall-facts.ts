@@ -1,6 +1,6 @@
 /** Reads the rules of the board's firewalls, whichever program manages them. */
-import type { FilterTable } from "../../../doctor/packet-filter.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
+import type { FilterTable } from "#doctor/packet-filter.ts";
+import type { HostRoot } from "#doctor/ports.ts";
 import { parseIptablesRules } from "./parse-iptables-rules.ts";
 import { parseNftRules } from "./parse-nft-rules.ts";
 

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import type { FleetFacts } from "../../../doctor/facts.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
-import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { bridgeName, tunnelName } from "../../../network/ports.ts";
+import type { FleetFacts } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { bridgeName, tunnelName } from "#network/ports.ts";
 import { type BoardIdentity, parseIdentity } from "../board-identity.ts";
 import { readBrokerFacts } from "./broker-facts.ts";
 import type { Process } from "./processes.ts";

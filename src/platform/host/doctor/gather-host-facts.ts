@@ -1,6 +1,6 @@
-import { defaultServiceCidr } from "../../../api/services/service-range.ts";
-import type { HostFacts, Wanted } from "../../../doctor/facts.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
+import { defaultServiceCidr } from "#api/services/service-range.ts";
+import type { HostFacts, Wanted } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
 import { readHealthRecord } from "../health-record.ts";
 import { readClockFacts, readPowerFacts, readSystemFacts } from "./board-health.ts";
 import { readEngineFacts } from "./engine-facts.ts";

@@ -1,6 +1,6 @@
 /** Reads the options with which the running kernel was built, and which of its modules are installed. */
-import type { KernelLack } from "../../../doctor/facts.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
+import type { KernelLack } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
 
 export interface KernelBuild {
   stateOf(option: Pick<KernelLack, "name" | "module">): KernelLack["state"];

@@ -1,5 +1,5 @@
-import type { KernelFacts, ModuleState } from "../../../doctor/facts.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
+import type { KernelFacts, ModuleState } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
 
 /**
  * The possible paths of `cmdline.txt`: on Ubuntu 25.10 and later, on other recent systems, and on older ones. The order

@@ -1,7 +1,7 @@
-import { dhcpcdPath, unmanagedLinks } from "../../../doctor/checks/neighbours.ts";
-import type { Listener, NetworkFacts } from "../../../doctor/facts.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
-import { formatAddress } from "../../../lib/ipv4.ts";
+import { dhcpcdPath, unmanagedLinks } from "#doctor/checks/neighbours.ts";
+import type { Listener, NetworkFacts } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { formatAddress } from "#lib/ipv4.ts";
 import type { Process } from "./processes.ts";
 import { parseHexAddress, parseTableRows, readRoutes } from "./route-facts.ts";
 

@@ -1,11 +1,5 @@
 /** Parses `iptables -S`, which prints the commands that would create the table `filter`. */
-import type {
-  FilterMatch,
-  FilterRule,
-  FilterTable,
-  FilterVerdict,
-  PacketField,
-} from "../../../doctor/packet-filter.ts";
+import type { FilterMatch, FilterRule, FilterTable, FilterVerdict, PacketField } from "#doctor/packet-filter.ts";
 
 const fields: Readonly<Record<string, PacketField>> = {
   "-i": "in",

@@ -1,12 +1,6 @@
 /** Parses the chains and rules in `nft --json list ruleset` (libnftables-json(5)), as far as they filter IPv4. */
 import { z } from "zod";
-import type {
-  FilterMatch,
-  FilterRule,
-  FilterTable,
-  FilterVerdict,
-  PacketField,
-} from "../../../doctor/packet-filter.ts";
+import type { FilterMatch, FilterRule, FilterTable, FilterVerdict, PacketField } from "#doctor/packet-filter.ts";
 import { listedObjects } from "../../nftables/listed-objects.ts";
 
 const placeSchema = z.object({ family: z.enum(["ip", "inet"]), table: z.string() });

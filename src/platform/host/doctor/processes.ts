@@ -1,5 +1,5 @@
 /** Lists the board's processes and their open files. */
-import type { HostRoot } from "../../../doctor/ports.ts";
+import type { HostRoot } from "#doctor/ports.ts";
 
 export interface Process {
   readonly id: number;

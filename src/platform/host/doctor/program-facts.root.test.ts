@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { classifyVersion, programs } from "../../../doctor/programs.ts";
+import { classifyVersion, programs } from "#doctor/programs.ts";
 import { directoryRoot } from "./directory-root.ts";
 import { readInstalledPrograms } from "./program-facts.ts";
 

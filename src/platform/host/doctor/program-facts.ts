@@ -1,7 +1,7 @@
 /** Which of the programs that Bramble runs are installed, and their versions. */
-import type { InstalledPrograms } from "../../../doctor/facts.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
-import { type Program, programs } from "../../../doctor/programs.ts";
+import type { InstalledPrograms } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { type Program, programs } from "#doctor/programs.ts";
 import { isProgramInstalled } from "./requirement-facts.ts";
 
 /** Finds the installed programs and their versions. `path` is the value of `PATH`. */

@@ -1,9 +1,9 @@
 /** Reads the requirements of `bramble run` from the machine, without changing it. */
 import { connect } from "node:net";
 import { delimiter, join } from "node:path";
-import { type ProgramName, programNames, type RequirementFacts } from "../../../doctor/facts.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
-import { engines, podmanSettingsPath } from "../../../lib/engines.ts";
+import { type ProgramName, programNames, type RequirementFacts } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { engines, podmanSettingsPath } from "#lib/engines.ts";
 import { detectEngine } from "../../docker/engine-socket.ts";
 import { directoryRoot } from "./directory-root.ts";
 import { moduleState } from "./kernel-facts.ts";

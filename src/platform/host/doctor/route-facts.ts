@@ -1,8 +1,8 @@
 /** Reads the board's routes. Every running board does that, and needs none of the doctor's other facts about networks. */
 import { z } from "zod";
-import type { NetworkFacts } from "../../../doctor/facts.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
-import { formatAddress } from "../../../lib/ipv4.ts";
+import type { NetworkFacts } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { formatAddress } from "#lib/ipv4.ts";
 import { lenientArraySchema } from "../network/parse-ip-listing.ts";
 
 const ruleListSchema = lenientArraySchema(z.object({ table: z.string().optional() }));

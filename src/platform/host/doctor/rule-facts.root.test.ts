@@ -1,10 +1,10 @@
 /** The doctor tries the real tables on this kernel, with single expressions refused. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { healthyBoard } from "../../../../test/support/doctor/healthy-board.ts";
-import { type BareBoard, startBareBoard } from "../../../../test/support/platform/host/bare-board.ts";
-import { fakeRoot } from "../../../../test/support/platform/host/fake-root.ts";
-import { refusing } from "../../../../test/support/platform/host/refusing-programs.ts";
-import { checkRules } from "../../../doctor/checks/rules.ts";
+import { checkRules } from "#doctor/checks/rules.ts";
+import { healthyBoard } from "#test/support/doctor/healthy-board.ts";
+import { type BareBoard, startBareBoard } from "#test/support/platform/host/bare-board.ts";
+import { fakeRoot } from "#test/support/platform/host/fake-root.ts";
+import { refusing } from "#test/support/platform/host/refusing-programs.ts";
 import { readRefusedRules } from "./rule-facts.ts";
 
 let board: BareBoard;

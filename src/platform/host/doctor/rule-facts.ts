@@ -1,9 +1,9 @@
 /** Finds out which of Bramble's firewall rules and network interfaces the kernel does not support. */
-import type { KernelLack, RefusedRules, RequirementFacts } from "../../../doctor/facts.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
-import { kernelOptions } from "../../../network/kernel-support/kernel-options.ts";
-import type { CheckRules } from "../../../network/kernel-support/ports.ts";
-import { findRefusedRules } from "../../../network/kernel-support/survey-rules.ts";
+import type { KernelLack, RefusedRules, RequirementFacts } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { kernelOptions } from "#network/kernel-support/kernel-options.ts";
+import type { CheckRules } from "#network/kernel-support/ports.ts";
+import { findRefusedRules } from "#network/kernel-support/survey-rules.ts";
 import { createCheckRules } from "../../nftables/check-rules.ts";
 import { exposedRule } from "../network/docker-forward-filter.ts";
 import { CommandError } from "../run-command.ts";

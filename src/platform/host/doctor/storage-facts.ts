@@ -1,5 +1,5 @@
-import type { Medium, StorageFacts, SwapFacts } from "../../../doctor/facts.ts";
-import type { HostRoot } from "../../../doctor/ports.ts";
+import type { Medium, StorageFacts, SwapFacts } from "#doctor/facts.ts";
+import type { HostRoot } from "#doctor/ports.ts";
 import { emmcLifeUsedPercent, smartCommand, smartLifeUsedPercent } from "../measurements/disk-life.ts";
 
 interface Mount {

@@ -1,6 +1,6 @@
 /** The memory and the processes that a board has left, from the kernel's own counters. */
 import { join } from "node:path";
-import type { BoardCapacity } from "../../../agent/ports/machine.ts";
+import type { BoardCapacity } from "#agent/ports/machine.ts";
 import { readKernelFile } from "./kernel-text.ts";
 
 const bytesPerKibibyte = 1024;

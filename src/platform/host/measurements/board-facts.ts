@@ -1,7 +1,7 @@
 /** Reads a board's hardware and operating system, from files alone: no program is run. */
 import { readFile, statfs } from "node:fs/promises";
 import { cpus, hostname, networkInterfaces, release, totalmem } from "node:os";
-import type { BoardFacts } from "../../../agent/ports/machine.ts";
+import type { BoardFacts } from "#agent/ports/machine.ts";
 import { isInstalled } from "../run-command.ts";
 
 const goArchitectures: Readonly<Record<string, string>> = { x64: "amd64", arm64: "arm64", arm: "arm", ia32: "386" };

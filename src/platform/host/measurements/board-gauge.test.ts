@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } 
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, describe, expect, it, vi } from "vitest";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { boardGauge } from "./board-gauge.ts";
 
 const root = mkdtempSync(join(tmpdir(), "bramble-gauge-"));

@@ -1,7 +1,7 @@
 /** Measures a board from the kernel's files, without waking disks. */
 import { readlink, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import type { BoardGauge, BoardReading } from "../../../agent/telemetry/ports.ts";
+import type { BoardGauge, BoardReading } from "#agent/telemetry/ports.ts";
 import { mainLink } from "../network/default-link.ts";
 import { isInstalled, runCommand } from "../run-command.ts";
 import { boardUsage } from "./board-meter.ts";

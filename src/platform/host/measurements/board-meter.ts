@@ -1,5 +1,5 @@
 /** How much of the board's processors and memory is in use, from the kernel's own counters. */
-import type { BoardMeter, UsageReading } from "../../../agent/ports/machine.ts";
+import type { BoardMeter, UsageReading } from "#agent/ports/machine.ts";
 import { readKernelFile } from "./kernel-text.ts";
 
 /** The length of a clock tick in `/proc`: `USER_HZ` is 100 on every Linux. */

@@ -1,8 +1,8 @@
 /** Prometheus metrics of a board that is not a voter: its agent's process, and measurements made at each request. */
-import type { BoardGauge, BoardReading } from "../../../agent/telemetry/ports.ts";
-import { type MetricFamily, MetricRegistry } from "../../../lib/metrics.ts";
-import type { HealthTable } from "../../../lib/parts/health-table.ts";
-import { renderMetrics } from "../../../lib/render-metrics.ts";
+import type { BoardGauge, BoardReading } from "#agent/telemetry/ports.ts";
+import { type MetricFamily, MetricRegistry } from "#lib/metrics.ts";
+import type { HealthTable } from "#lib/parts/health-table.ts";
+import { renderMetrics } from "#lib/render-metrics.ts";
 import { registerProcessMetrics } from "./process-metrics.ts";
 
 export interface AgentFigures {

@@ -1,7 +1,7 @@
 /** Finds out whether a board is on a cable or on Wi-Fi. Only a board on Wi-Fi starts a program for it. */
 import { join } from "node:path";
-import type { ConnectionGauge } from "../../../agent/telemetry/ports.ts";
-import type { Clock } from "../../../lib/clock.ts";
+import type { ConnectionGauge } from "#agent/telemetry/ports.ts";
+import type { Clock } from "#lib/clock.ts";
 import { mainLink } from "../network/default-link.ts";
 import { readKernelFile } from "./kernel-text.ts";
 import type { WifiReading } from "./read-wifi.ts";

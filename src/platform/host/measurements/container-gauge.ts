@@ -1,6 +1,6 @@
 /** Implements `ContainerGauge` with the kernel's files, which are the same for Docker and Podman. */
-import { engineIdOf } from "../../../agent/ports/runtime.ts";
-import type { ContainerGauge, UsageGauge } from "../../../agent/telemetry/ports.ts";
+import { engineIdOf } from "#agent/ports/runtime.ts";
+import type { ContainerGauge, UsageGauge } from "#agent/telemetry/ports.ts";
 import { groupUsage } from "./process-group-usage.ts";
 import { readOpenPorts } from "./read-open-ports.ts";
 

@@ -1,6 +1,6 @@
 /** Reads a disk's wear as a percentage of its expected life. Worn disks may report more than 100. */
 import { z } from "zod";
-import { jsonAs } from "../../../lib/parse-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 /** Parses eMMC 5.0 wear: `0x01 0x03` gives the tenths used by the two cell types; 0x0b means over 100%. */
 export function emmcLifeUsedPercent(lifeTime: string): number | undefined {

@@ -1,5 +1,5 @@
 import { readFile, stat, statfs } from "node:fs/promises";
-import type { DiskSpace } from "../../../agent/ports/machine.ts";
+import type { DiskSpace } from "#agent/ports/machine.ts";
 import { isBelow, isRemoteOrFuse, parseMountTable } from "../volumes/mount-table.ts";
 
 /** Reads the size and free space of the file system of `path`. Space reserved for root is not counted as free. */

@@ -1,5 +1,5 @@
 /** Reads the hardware in a separate process, so that the library uses no memory afterwards. */
-import type { Clock } from "../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { ownProgram } from "../own-program.ts";
 import { runCommand } from "../run-command.ts";
 

@@ -1,6 +1,6 @@
 /** What the kernel and its tools print, as this machine's versions print it. */
 import { describe, expect, it } from "vitest";
-import { parseAddress } from "../../../lib/ipv4.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 import { parseDump, parseTraffic } from "../../wireguard/parse-dump.ts";
 import { parseSentPackets } from "../network/packets-sent.ts";
 import { localAddresses, parseInterfaceNames } from "../network/pod-links.ts";

@@ -4,7 +4,7 @@
  * An unreferenced immediate runs once in every turn, but never wakes the loop. So each turn is measured, without a timer.
  */
 import { PerformanceObserver } from "node:perf_hooks";
-import { WorkTimes } from "../../../lib/work-times.ts";
+import { WorkTimes } from "#lib/work-times.ts";
 import { readKernelFile } from "./kernel-text.ts";
 
 /** `disk` is any sleep in the kernel: for a page of the program, for swap, or for a synchronous read or write. */

@@ -4,7 +4,7 @@
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { UsageReading } from "../../../agent/ports/machine.ts";
+import type { UsageReading } from "#agent/ports/machine.ts";
 
 interface Places {
   readonly processes: string;

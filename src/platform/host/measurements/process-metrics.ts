@@ -1,4 +1,4 @@
-import type { MetricRegistry } from "../../../lib/metrics.ts";
+import type { MetricRegistry } from "#lib/metrics.ts";
 
 /** Metrics of this process, under the usual Prometheus names. */
 export function registerProcessMetrics(registry: MetricRegistry): void {

@@ -2,8 +2,8 @@
 import { readdir, readFile } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { blockDevices, cpu, osInfo, system, usb } from "systeminformation/linux";
-import { toOneLine } from "../../../lib/one-line.ts";
-import type { BoardHardware } from "../../../protocol/board-hardware.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { BoardHardware } from "#protocol/board-hardware.ts";
 import { isRadio } from "../network/promiscuous-radios.ts";
 import { isInstalled, searchPath } from "../run-command.ts";
 import { listKernelDirectory } from "./kernel-text.ts";

@@ -1,6 +1,6 @@
 /** Reads the listening sockets of a process's network namespace from `/proc`. It connects to nothing. */
 import { readFile } from "node:fs/promises";
-import type { OpenPort } from "../../../protocol/telemetry/open-ports.ts";
+import type { OpenPort } from "#protocol/telemetry/open-ports.ts";
 import { readKernelFile } from "./kernel-text.ts";
 
 const tables = ["tcp", "tcp6", "udp", "udp6"] as const;

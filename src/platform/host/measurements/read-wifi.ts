@@ -2,8 +2,8 @@
  * Asks the kernel, with `iw`, about the network that a radio has joined. `systeminformation` would ask NetworkManager for
  * all networks in reach, which makes the radio leave its channel to scan.
  */
-import { messageOf } from "../../../lib/errors.ts";
-import { toOneLine } from "../../../lib/one-line.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { isInstalled, runCommand } from "../run-command.ts";
 
 /** Empty for a radio that has joined no network. */

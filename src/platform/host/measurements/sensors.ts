@@ -1,5 +1,5 @@
 /** Reads a board's temperature and supply voltage, for its health table, its measurements and the doctor. */
-import type { HostRoot } from "../../../doctor/ports.ts";
+import type { HostRoot } from "#doctor/ports.ts";
 
 type KernelFiles = Pick<HostRoot, "text" | "names">;
 

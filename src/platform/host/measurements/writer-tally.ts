@@ -1,7 +1,7 @@
 /** Finds out who writes to a board's disks, from the kernel's counters for each process. Recent writes count most. */
 import { join } from "node:path";
-import type { Writer, WriterBytes } from "../../../agent/disk/disk-writes.ts";
-import { engines } from "../../../lib/engines.ts";
+import type { Writer, WriterBytes } from "#agent/disk/disk-writes.ts";
+import { engines } from "#lib/engines.ts";
 import { listKernelDirectory, readKernelFile } from "./kernel-text.ts";
 
 export interface Tally {

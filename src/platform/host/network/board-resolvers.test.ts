@@ -2,11 +2,11 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { partContext } from "../../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import { resolversPart } from "../../../capabilities/names/linux/resolvers-part.ts";
-import { runPart } from "../../../lib/parts/part-loop.ts";
+import { resolversPart } from "#capabilities/names/linux/resolvers-part.ts";
+import { runPart } from "#lib/parts/part-loop.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { type BoardResolvers, readBoardResolvers } from "./board-resolvers.ts";
 
 let root: string;

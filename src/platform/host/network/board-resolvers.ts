@@ -1,6 +1,6 @@
 /** The board's name servers, for its own programs and for pods. */
 import { networkInterfaces } from "node:os";
-import { parseResolvConf } from "../../../lib/resolv-conf.ts";
+import { parseResolvConf } from "#lib/resolv-conf.ts";
 import { readKernelFile } from "../measurements/kernel-text.ts";
 
 export interface BoardResolvers {

@@ -2,7 +2,7 @@
  * Tells a board's own address from a stopgap that it uses while a link is down. The board keeps a list of the addresses
  * to which it returns, its own first. Pure.
  */
-import { isPrivate } from "../../../lib/ipv4.ts";
+import { isPrivate } from "#lib/ipv4.ts";
 import type { KnownAddress } from "../known-addresses.ts";
 import { commonPrefixLength, findCurrentAddress } from "./current-address.ts";
 import { defaultLink, defaultLinks } from "./default-link.ts";

@@ -1,7 +1,7 @@
 /** Socket options for reaching a receiver or a broker, and the messages for failed connections. */
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
-import { messageOf, mostSpecificError } from "../../../lib/errors.ts";
+import { messageOf, mostSpecificError } from "#lib/errors.ts";
 
 interface Destination {
   readonly url: string;

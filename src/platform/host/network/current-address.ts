@@ -1,5 +1,5 @@
 /** Determines the board's current address, which may have changed with a lease or a cable. */
-import { parseAddress } from "../../../lib/ipv4.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 import { defaultLink } from "./default-link.ts";
 import { type Interfaces, isOnLan, outwardAddresses } from "./own-address.ts";
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from "vitest";
-import { type BareBoard, startBareBoard } from "../../../../test/support/platform/host/bare-board.ts";
+import { type BareBoard, startBareBoard } from "#test/support/platform/host/bare-board.ts";
 import { createDockerForwardFilter } from "./docker-forward-filter.ts";
 
 const boards: BareBoard[] = [];

@@ -2,9 +2,9 @@
  * Lets mesh traffic through Docker's firewall. Docker sets the FORWARD policy to DROP if it finds `ip_forward` off. It
  * does not filter packets that the chain DOCKER-USER accepts, and keeps that chain across restarts.
  */
-import { UsageError } from "../../../lib/errors.ts";
-import { bridgeName, type ForwardFilter, tunnelName } from "../../../network/ports.ts";
-import { serviceMark } from "../../../network/services/connection-mark.ts";
+import { UsageError } from "#lib/errors.ts";
+import { bridgeName, type ForwardFilter, tunnelName } from "#network/ports.ts";
+import { serviceMark } from "#network/services/connection-mark.ts";
 import { CommandError, type RunCommand } from "../run-command.ts";
 
 type Rule = readonly string[];

@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
-import { partContext } from "../../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { admitLanOf, Ipv6Relay } from "./ipv6-relay.ts";
 
 /** A loopback address in IPv6's form, which also exists where IPv6 is switched off. */

@@ -8,12 +8,12 @@ import { createSocket, type Socket as DatagramSocket, type RemoteInfo } from "no
 import { once } from "node:events";
 import { BlockList, connect, createServer, type Socket } from "node:net";
 import { networkInterfaces } from "node:os";
-import { msUntilNextInterval, pulseMs } from "../../../lib/clock.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { localNetworks } from "../../../lib/private-networks.ts";
-import { sameJson } from "../../../lib/same-json.ts";
-import type { BoardPort } from "../../../network/services/port-claims.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
+import { localNetworks } from "#lib/private-networks.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { BoardPort } from "#network/services/port-claims.ts";
 
 export interface Ipv6RelayOptions extends PartContext {
   /** The board's IPv4 address. */

@@ -1,7 +1,7 @@
 /** Probes with a TCP connection. These functions never reject. */
 import { once } from "node:events";
 import { connect } from "node:net";
-import { hasErrorCode } from "../../../lib/errors.ts";
+import { hasErrorCode } from "#lib/errors.ts";
 
 /** The discard port of RFC 863, on which nothing listens. */
 const discardPort = 9;

@@ -1,10 +1,10 @@
 /** Two boards on a cable: the kernel of one answers for a Service's address, and the other asks for it. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { partContext } from "../../../../test/support/lib/part-context.ts";
-import { type BareBoard, cable, startBareBoard } from "../../../../test/support/platform/host/bare-board.ts";
-import { silentLogger } from "../../../lib/logger.ts";
-import { AnsweredAddresses } from "../../../network/lan-addresses/answered-addresses.ts";
-import { lanAddressLink } from "../../../network/lan-addresses/ports.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { AnsweredAddresses } from "#network/lan-addresses/answered-addresses.ts";
+import { lanAddressLink } from "#network/lan-addresses/ports.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { type BareBoard, cable, startBareBoard } from "#test/support/platform/host/bare-board.ts";
 import { systemClock } from "../system-clock.ts";
 import { createLanAnswers } from "./lan-answers.ts";
 import { createLinkCommands } from "./link-commands.ts";

@@ -1,8 +1,8 @@
 /** Holds addresses on the LAN: the kernel answers ARP requests, and iputils' arping probes and announces. */
 
 import { z } from "zod";
-import { UsageError } from "../../../lib/errors.ts";
-import { type Answerer, type LanAnswers, lanAddressLink } from "../../../network/lan-addresses/ports.ts";
+import { UsageError } from "#lib/errors.ts";
+import { type Answerer, type LanAnswers, lanAddressLink } from "#network/lan-addresses/ports.ts";
 import { createConnections } from "../../nftables/connections.ts";
 import { CommandError, type RunCommand, runCommand } from "../run-command.ts";
 import { createLinkCommands } from "./link-commands.ts";

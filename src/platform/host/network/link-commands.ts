@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { bridgeName, type Links, tunnelName } from "../../../network/ports.ts";
+import { bridgeName, type Links, tunnelName } from "#network/ports.ts";
 import { CommandError, type RunCommand } from "../run-command.ts";
 import { lenientArraySchema, parseIpListing } from "./parse-ip-listing.ts";
 

@@ -1,7 +1,7 @@
 /** Implements `NetworkProbes` in this process's network namespace, without starting a program. */
 import { createSocket, type Socket } from "node:dgram";
-import type { NetworkProbes } from "../../../network/ports.ts";
-import { canaries } from "../../../network/render/canary.ts";
+import type { NetworkProbes } from "#network/ports.ts";
+import { canaries } from "#network/render/canary.ts";
 import { isUserspaceTunnelFrozen } from "../../wireguard/userspace-tunnel.ts";
 import { readKernelFile } from "../measurements/kernel-text.ts";
 

@@ -1,6 +1,6 @@
 import type { NetworkInterfaceInfo, networkInterfaces } from "node:os";
-import { UsageError } from "../../../lib/errors.ts";
-import { type Prefix, parseAddress } from "../../../lib/ipv4.ts";
+import { UsageError } from "#lib/errors.ts";
+import { type Prefix, parseAddress } from "#lib/ipv4.ts";
 
 type InterfaceAddress = Pick<NetworkInterfaceInfo, "address" | "family" | "internal"> &
   Partial<Pick<NetworkInterfaceInfo, "cidr">>;

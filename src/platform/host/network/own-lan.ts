@@ -2,9 +2,9 @@
 import { createSocket } from "node:dgram";
 import { networkInterfaces } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Lan } from "../../../api/board-place.ts";
-import { fnv1a } from "../../../lib/fnv.ts";
-import { formatPrefix, includesAddress, type Prefix } from "../../../lib/ipv4.ts";
+import type { Lan } from "#api/board-place.ts";
+import { fnv1a } from "#lib/fnv.ts";
+import { formatPrefix, includesAddress, type Prefix } from "#lib/ipv4.ts";
 import { readKernelFile } from "../measurements/kernel-text.ts";
 import { lanLinks } from "./own-address.ts";
 

@@ -1,6 +1,6 @@
 /** Cuts pods off from the network with routing rules (`ip rule`), which work even without nftables. */
 import { z } from "zod";
-import type { PodCutoff } from "../../../network/policies/ports.ts";
+import type { PodCutoff } from "#network/policies/ports.ts";
 import type { RunCommand } from "../run-command.ts";
 import { parseIpListing } from "./parse-ip-listing.ts";
 

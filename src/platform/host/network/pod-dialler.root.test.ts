@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
-import { type BareBoard, startBareBoard } from "../../../../test/support/platform/host/bare-board.ts";
-import type { PodConnection } from "../../../agent/ports/network.ts";
+import type { PodConnection } from "#agent/ports/network.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { type BareBoard, startBareBoard } from "#test/support/platform/host/bare-board.ts";
 import { podDialler } from "./pod-dialler.ts";
 
 /** Greets on the loopback of the namespace, gives back what it is sent, and says goodbye once that has ended. */

@@ -1,6 +1,6 @@
 /** Implements `PodLinks` with iproute2 and nsenter. Reads the current state from /proc. */
 import { readFile } from "node:fs/promises";
-import { bridgeName, type Netns, type PodLinks } from "../../../network/ports.ts";
+import { bridgeName, type Netns, type PodLinks } from "#network/ports.ts";
 import { readKernelFile } from "../measurements/kernel-text.ts";
 import type { RunCommand } from "../run-command.ts";
 

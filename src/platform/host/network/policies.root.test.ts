@@ -1,13 +1,13 @@
 /** Real packets under NetworkPolicies: two boards on a cable with pods of theirs. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { makePod, makePolicy } from "../../../../test/support/client/objects.ts";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { readEndpoint, readService } from "../../../../test/support/network/services/service-story.ts";
-import { answerIn, ask, echoIn, type Question, talkTo } from "../../../../test/support/platform/host/traffic.ts";
-import { TwoBoards } from "../../../../test/support/platform/host/two-boards.ts";
-import type { NetworkPolicy } from "../../../api/kinds/networking/network-policy.ts";
-import { podIsolation } from "../../../api/rules/network-policy/pod-isolation.ts";
-import { collectAllPeers, describePeer } from "../../../api/rules/network-policy/policy-peers.ts";
+import type { NetworkPolicy } from "#api/kinds/networking/network-policy.ts";
+import { podIsolation } from "#api/rules/network-policy/pod-isolation.ts";
+import { collectAllPeers, describePeer } from "#api/rules/network-policy/policy-peers.ts";
+import { makePod, makePolicy } from "#test/support/client/objects.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { readEndpoint, readService } from "#test/support/network/services/service-story.ts";
+import { answerIn, ask, echoIn, type Question, talkTo } from "#test/support/platform/host/traffic.ts";
+import { TwoBoards } from "#test/support/platform/host/two-boards.ts";
 
 const timeoutMs = 20_000;
 const echoPort = 7777;

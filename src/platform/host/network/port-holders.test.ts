@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { BoardPort } from "../../../network/services/port-claims.ts";
+import type { BoardPort } from "#network/services/port-claims.ts";
 import { createPortHolders } from "./port-holders.ts";
 
 const tcp = (port: number): BoardPort => ({ protocol: "TCP", port });

@@ -1,8 +1,8 @@
 /** Finds the programs that listen on a board's ports, and the containers for which Docker or Podman forwards them. */
-import { sameJson } from "../../../lib/same-json.ts";
-import { allAddresses, type PortHolder, portKey } from "../../../network/board-ports/plan.ts";
-import type { PortHolders } from "../../../network/board-ports/port-arbiter.ts";
-import type { BoardPort } from "../../../network/services/port-claims.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { allAddresses, type PortHolder, portKey } from "#network/board-ports/plan.ts";
+import type { PortHolders } from "#network/board-ports/port-arbiter.ts";
+import type { BoardPort } from "#network/services/port-claims.ts";
 import { readKernelFile } from "../measurements/kernel-text.ts";
 import type { RunCommand } from "../run-command.ts";
 

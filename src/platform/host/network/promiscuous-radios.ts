@@ -4,7 +4,7 @@
  * Bramble has switched: like their flags, it outlasts this process and ends with a reboot.
  */
 import { z } from "zod";
-import { lanAddressLink } from "../../../network/lan-addresses/ports.ts";
+import { lanAddressLink } from "#network/lan-addresses/ports.ts";
 import { readKernelFile } from "../measurements/kernel-text.ts";
 import type { RunCommand } from "../run-command.ts";
 import { createLinkCommands } from "./link-commands.ts";

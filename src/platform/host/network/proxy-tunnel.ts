@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { type IncomingMessage, request as plainRequest } from "node:http";
 import { request as secureRequest } from "node:https";
 import { isIP, type Socket } from "node:net";
-import type { LinkWay } from "../../../api/link-way.ts";
-import { hostOf } from "../../../lib/endpoint.ts";
-import { errorCodeOf, UsageError } from "../../../lib/errors.ts";
+import type { LinkWay } from "#api/link-way.ts";
+import { hostOf } from "#lib/endpoint.ts";
+import { errorCodeOf, UsageError } from "#lib/errors.ts";
 import { chooseProxy, isUsableProxy, ownProxies } from "../proxy-environment.ts";
 
 const answerMsMax = 8_000;

@@ -1,11 +1,11 @@
 /** Real packets on a board whose kernel refuses single expressions, or whose nft prints what Bramble does not know. */
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { readEndpoint, readService } from "../../../../test/support/network/services/service-story.ts";
-import { refusing } from "../../../../test/support/platform/host/refusing-programs.ts";
-import { ask } from "../../../../test/support/platform/host/traffic.ts";
-import { TwoBoards } from "../../../../test/support/platform/host/two-boards.ts";
-import type { BoardService } from "../../../api/services/board-service.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { readEndpoint, readService } from "#test/support/network/services/service-story.ts";
+import { refusing } from "#test/support/platform/host/refusing-programs.ts";
+import { ask } from "#test/support/platform/host/traffic.ts";
+import { TwoBoards } from "#test/support/platform/host/two-boards.ts";
 import type { RunCommand } from "../run-command.ts";
 
 const timeoutMs = 30_000;

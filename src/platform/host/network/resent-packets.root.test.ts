@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type BareBoard, cable, startBareBoard } from "../../../../test/support/platform/host/bare-board.ts";
+import { type BareBoard, cable, startBareBoard } from "#test/support/platform/host/bare-board.ts";
 
 const listener = `require("node:net").createServer((socket) => socket.resume()).listen(7000, () => console.log("ready"));`;
 

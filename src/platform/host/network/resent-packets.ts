@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { Socket } from "node:net";
-import { parseAddress } from "../../../lib/ipv4.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 
 /**
  * Returns the number of unanswered TCP retransmissions for each peer, or 0 without a connection. A peer's kernel

@@ -1,12 +1,12 @@
 /** Real packets to Services: two boards on a cable with pods of theirs. The second has no Services, as a stranger has none. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { partContext } from "../../../../test/support/lib/part-context.ts";
-import { answerIn, ask, type Question } from "../../../../test/support/platform/host/traffic.ts";
-import { TwoBoards } from "../../../../test/support/platform/host/two-boards.ts";
-import type { HostPort } from "../../../api/kinds/host-ports.ts";
-import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
-import { AnsweredAddresses } from "../../../network/lan-addresses/answered-addresses.ts";
+import type { HostPort } from "#api/kinds/host-ports.ts";
+import type { BoardService, BoardServiceEndpoint } from "#api/services/board-service.ts";
+import { AnsweredAddresses } from "#network/lan-addresses/answered-addresses.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { answerIn, ask, type Question } from "#test/support/platform/host/traffic.ts";
+import { TwoBoards } from "#test/support/platform/host/two-boards.ts";
 import { createConnections } from "../../nftables/connections.ts";
 import type { RunCommand } from "../run-command.ts";
 import { systemClock } from "../system-clock.ts";

@@ -3,23 +3,23 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { makePod, makePolicy } from "../../../../test/support/client/objects.ts";
-import { readEndpoint, readService } from "../../../../test/support/network/services/service-story.ts";
+import { endpointAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import { podIsolation } from "#api/rules/network-policy/pod-isolation.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import type { BoardNetwork } from "#network/board-network.ts";
+import type { MeshNode } from "#network/render/mesh.ts";
+import { makePod, makePolicy } from "#test/support/client/objects.ts";
+import { readEndpoint, readService } from "#test/support/network/services/service-story.ts";
 import {
   type BareBoard,
   cable,
   inSandbox,
   processesIn,
   startBareBoard,
-} from "../../../../test/support/platform/host/bare-board.ts";
-import { bareBoardContext } from "../../../../test/support/platform/host/bare-board-context.ts";
-import { networkState } from "../../../../test/support/platform/host/network-state.ts";
-import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annotations.ts";
-import { podIsolation } from "../../../api/rules/network-policy/pod-isolation.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import type { Fault } from "../../../lib/parts/fault.ts";
-import type { BoardNetwork } from "../../../network/board-network.ts";
-import type { MeshNode } from "../../../network/render/mesh.ts";
+} from "#test/support/platform/host/bare-board.ts";
+import { bareBoardContext } from "#test/support/platform/host/bare-board-context.ts";
+import { networkState } from "#test/support/platform/host/network-state.ts";
 import type { RunCommand } from "../run-command.ts";
 import { systemClock } from "../system-clock.ts";
 import { createLanAnswers } from "./lan-answers.ts";

@@ -1,16 +1,16 @@
 /** Starts and removes the board's network, with the tools of this board. */
 
 import { join } from "node:path";
-import type { PartContext } from "../../../lib/parts/part-loop.ts";
+import type { PartContext } from "#lib/parts/part-loop.ts";
 import {
   type BoardNetwork,
   type BoardNetworkOptions,
   type BoardTools,
   openBoardNetwork,
   tearDownBoardNetwork,
-} from "../../../network/board-network.ts";
-import { policyBridgeTableName, policyTableName } from "../../../network/policies/table-shape.ts";
-import type { NetworkProbes } from "../../../network/ports.ts";
+} from "#network/board-network.ts";
+import { policyBridgeTableName, policyTableName } from "#network/policies/table-shape.ts";
+import type { NetworkProbes } from "#network/ports.ts";
 import { createCheckRules } from "../../nftables/check-rules.ts";
 import { createConnections } from "../../nftables/connections.ts";
 import { createElementTable } from "../../nftables/element-table.ts";

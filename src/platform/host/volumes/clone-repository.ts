@@ -3,8 +3,8 @@
 import { randomInt } from "node:crypto";
 import { chown, lstat, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { CloneRepository } from "../../../agent/ports/files.ts";
-import { OperationalError, UsageError } from "../../../lib/errors.ts";
+import type { CloneRepository } from "#agent/ports/files.ts";
+import { OperationalError, UsageError } from "#lib/errors.ts";
 import { type Command, killProcessGroup, type ProcessOptions, startProcess } from "../child-process.ts";
 import { configuredProxies, proxyEnvironment } from "../proxy-environment.ts";
 import { withStandardUmask } from "./usual-umask.ts";

@@ -1,8 +1,8 @@
 /** Measures the disk use of a directory with du(1). */
 import { readdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
-import type { DiskUse } from "../../../agent/ports/machine.ts";
-import { Semaphore } from "../../../lib/semaphore.ts";
+import type { DiskUse } from "#agent/ports/machine.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import { CommandError, runCommand, runLongCommand } from "../run-command.ts";
 import { isBelow, mountsBelow, parseMountTable } from "./mount-table.ts";
 

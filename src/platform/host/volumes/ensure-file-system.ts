@@ -1,6 +1,6 @@
 /** Makes file systems on empty disks, and on no others. */
 import { type FileHandle, open } from "node:fs/promises";
-import { OperationalError } from "../../../lib/errors.ts";
+import { OperationalError } from "#lib/errors.ts";
 import { CommandError, runCommand, runLongCommand } from "../run-command.ts";
 
 /** Formats the device if it is empty. A device with a file system, partitions or other data stays unchanged. */

@@ -1,6 +1,6 @@
 /** Names a directory of an NFS server for mount.nfs(8), and explains why it could not be mounted. */
-import type { NfsShare } from "../../../agent/ports/files.ts";
-import { OperationalError } from "../../../lib/errors.ts";
+import type { NfsShare } from "#agent/ports/files.ts";
+import { OperationalError } from "#lib/errors.ts";
 import type { CommandError } from "../run-command.ts";
 
 /** Formats the mount source, such as `nas:/srv/films` or `[fd00::1]:/srv/films`. */

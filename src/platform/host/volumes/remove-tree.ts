@@ -1,5 +1,5 @@
 import { lstat } from "node:fs/promises";
-import { hasErrorCode } from "../../../lib/errors.ts";
+import { hasErrorCode } from "#lib/errors.ts";
 import { runLongCommand } from "../run-command.ts";
 
 /** Removes a tree with rm(1). Node's own `rm` keeps all names of a directory in memory, and fails on long paths. */

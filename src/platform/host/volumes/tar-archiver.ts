@@ -1,7 +1,7 @@
 /** Packs and unpacks directories with GNU tar. */
 import type { Readable, Writable } from "node:stream";
-import type { Archiver } from "../../../agent/ports/files.ts";
-import { OperationalError } from "../../../lib/errors.ts";
+import type { Archiver } from "#agent/ports/files.ts";
+import { OperationalError } from "#lib/errors.ts";
 import { type Command, finishProcess, type ProcessEnd, startProcess } from "../child-process.ts";
 import { searchPath } from "../run-command.ts";
 import { withStandardUmask } from "./usual-umask.ts";

@@ -8,8 +8,8 @@
 import "../packet-numbers.ts";
 import type { Duplex } from "node:stream";
 import { generate, type Packet, parser } from "mqtt-packet";
-import type { Clock } from "../../../lib/clock.ts";
-import { messageOf } from "../../../lib/errors.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
 import { PacketMeter } from "../packet-meter.ts";
 import type { Explanation } from "./reasons.ts";
 

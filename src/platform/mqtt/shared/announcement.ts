@@ -1,8 +1,8 @@
 /** Announcements of voters and boards on a shared broker: retained, and withdrawn by their last will. */
 import { X509Certificate } from "node:crypto";
 import { z } from "zod";
-import { jsonAs } from "../../../lib/parse-json.ts";
-import type { VoterId } from "../../../replication/ports.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { VoterId } from "#replication/ports.ts";
 import { identityOf } from "../../pki/peer-identity.ts";
 
 const voterSchema = z.object({

@@ -1,7 +1,7 @@
 /** Asks a broker for its maximum message size, which only MQTT 5 reports, in CONNACK. */
 import { connect as connectTls } from "node:tls";
 import { MqttClient } from "mqtt";
-import type { Endpoint } from "../../../lib/endpoint.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
 import { connectAttempts, connectTimeoutMs } from "../link-limits.ts";
 import { secureContextOf, type TlsCredentials } from "../tls-credentials.ts";
 

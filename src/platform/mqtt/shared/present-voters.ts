@@ -1,7 +1,7 @@
 /** The voters currently connected to the shared broker that have shown a voter's certificate. */
 import { X509Certificate } from "node:crypto";
-import type { Clock } from "../../../lib/clock.ts";
-import { epochMs } from "../../../lib/dates.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
 import { type PresentVoter, readVoter } from "./announcement.ts";
 
 export class PresentVoters {

@@ -1,8 +1,8 @@
 /** A board's connection to a shared broker, with one of the voters there as its home. */
-import type { Endpoint } from "../../../lib/endpoint.ts";
-import { type AgentLink, type DownKind, downKinds, type UpKind } from "../../../protocol/board-link.ts";
-import type { HomeStreamCarrier } from "../../../protocol/board-streams/stream-carriers.ts";
-import type { HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
+import { type AgentLink, type DownKind, downKinds, type UpKind } from "#protocol/board-link.ts";
+import type { HomeStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
+import type { HomeTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
 import { homeOrder } from "../home-order.ts";
 import { boardBackoff, homeAnswerMsMax, homeGatherMs } from "../link-limits.ts";
 import { BoardPacking } from "../packed-payload.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { SharedBoards } from "./shared-boards.ts";
 
 it("a voter that lost its connection misses only those that do not return with it", () => {

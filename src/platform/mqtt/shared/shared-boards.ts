@@ -1,8 +1,8 @@
 /** The boards of one voter on a shared broker: those that chose it as their home and are still connected. */
-import type { Clock } from "../../../lib/clock.ts";
-import { type BoardLinks, type DownKind, type UpKind, upKinds } from "../../../protocol/board-link.ts";
-import type { BoardStreamCarrier } from "../../../protocol/board-streams/stream-carriers.ts";
-import type { BoardTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type BoardLinks, type DownKind, type UpKind, upKinds } from "#protocol/board-link.ts";
+import type { BoardStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
+import type { BoardTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
 import { packPayload, unpackPayload } from "../packed-payload.ts";
 import { streamKind, telemetryKind } from "../topics.ts";
 

@@ -1,9 +1,9 @@
 import { connectAsync } from "mqtt";
 import { afterEach, describe, expect, it } from "vitest";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import type { RigVoter } from "../../../../test/support/platform/mqtt/links-conformance.ts";
-import { SharedRig } from "../../../../test/support/platform/mqtt/links-rigs.ts";
-import { recordOf } from "../../../apiserver/joining/board-record.ts";
+import { recordOf } from "#apiserver/joining/board-record.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import type { RigVoter } from "#test/support/platform/mqtt/links-conformance.ts";
+import { SharedRig } from "#test/support/platform/mqtt/links-rigs.ts";
 import type { TlsCredentials } from "../tls-credentials.ts";
 import { askBrokerLimit } from "./broker-limit.ts";
 import { announcementTopic, sharedNodeTopic, sharedVoterTopic } from "./shared-topics.ts";

@@ -2,7 +2,7 @@
  * The topics on a broker that the whole fleet shares. Receiver and sender each have their own topic level, spelled as
  * in their certificates, because a broker's access list can compare only whole levels.
  */
-import type { VoterChannel, VoterId } from "../../../replication/ports.ts";
+import type { VoterChannel, VoterId } from "#replication/ports.ts";
 import { nodeOfUser, nodeUser } from "../../pki/certificate-names.ts";
 import { isVoterChannel, voterChannelNames } from "../topics.ts";
 

@@ -1,8 +1,8 @@
 /** A voter's connection to a shared broker, for its messages to other voters and to its boards. */
-import { unreachable } from "../../../lib/assert.ts";
-import type { Endpoint } from "../../../lib/endpoint.ts";
-import { nodeOfVoter } from "../../../lib/voter-id.ts";
-import type { VoterChannel, VoterId, VoterTransport } from "../../../replication/ports.ts";
+import { unreachable } from "#lib/assert.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
+import { nodeOfVoter } from "#lib/voter-id.ts";
+import type { VoterChannel, VoterId, VoterTransport } from "#replication/ports.ts";
 import { boardsReturnMs, voterBackoff } from "../link-limits.ts";
 import { type LinkContext, ReconnectingLink } from "../reconnecting-link.ts";
 import { encodeAnnouncement, readHome, toKeyTag } from "./announcement.ts";

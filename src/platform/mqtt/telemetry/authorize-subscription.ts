@@ -1,8 +1,8 @@
 /** Decides whether a reader may have a subscription. */
-import { messageOf } from "../../../lib/errors.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import type { TelemetryGate } from "../../../protocol/telemetry/gate.ts";
-import { parseTopicFilter } from "../../../protocol/telemetry/topic-filter.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { TelemetryGate } from "#protocol/telemetry/gate.ts";
+import { parseTopicFilter } from "#protocol/telemetry/topic-filter.ts";
 import type { Reason } from "../server/reasons.ts";
 import { filtersMax } from "./reader-limits.ts";
 import type { TelemetryReader } from "./telemetry-reader.ts";

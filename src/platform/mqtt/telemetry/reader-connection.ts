@@ -4,10 +4,10 @@
  */
 import type { Duplex } from "node:stream";
 import type { Packet } from "mqtt-packet";
-import type { Identity } from "../../../api/exchange.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { Logger } from "../../../lib/logger.ts";
+import type { Identity } from "#api/exchange.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
 import { ClientConnection, type ConnectRequest, type Subscription } from "../server/client-connection.ts";
 import type { Explanation, Reason } from "../server/reasons.ts";
 import { admitReader } from "./admit-reader.ts";

@@ -1,7 +1,7 @@
 import type { IClientOptions } from "mqtt";
 import { afterEach, describe, expect, it } from "vitest";
-import { eventually } from "../../../../test/support/lib/eventually.ts";
-import { TestFleet } from "../../../../test/support/platform/mqtt/test-fleet.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 import {
   closed,
   connected,
@@ -9,7 +9,7 @@ import {
   root,
   startTelemetry,
   subscribe,
-} from "../../../../test/support/platform/mqtt/test-telemetry.ts";
+} from "#test/support/platform/mqtt/test-telemetry.ts";
 import { helloBytesMax } from "./reader-limits.ts";
 import type { TelemetryBroker } from "./telemetry-broker.ts";
 

@@ -6,13 +6,13 @@
  */
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
-import type { Identity } from "../../../api/exchange.ts";
-import type { Clock } from "../../../lib/clock.ts";
-import { fleetDate } from "../../../lib/dates.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import type { Logger } from "../../../lib/logger.ts";
-import type { TelemetryGate } from "../../../protocol/telemetry/gate.ts";
-import type { TelemetryOutlet } from "../../../telemetry/ports.ts";
+import type { Identity } from "#api/exchange.ts";
+import type { Clock } from "#lib/clock.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { TelemetryGate } from "#protocol/telemetry/gate.ts";
+import type { TelemetryOutlet } from "#telemetry/ports.ts";
 import { BrokerListener } from "../broker-listener.ts";
 import type { TlsCredentials } from "../tls-credentials.ts";
 import { subscriptionAuthorizer } from "./authorize-subscription.ts";

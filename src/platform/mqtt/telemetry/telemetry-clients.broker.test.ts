@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { address, TestFleet } from "../../../../test/support/platform/mqtt/test-fleet.ts";
-import { root, startTelemetry } from "../../../../test/support/platform/mqtt/test-telemetry.ts";
+import { address, TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
+import { root, startTelemetry } from "#test/support/platform/mqtt/test-telemetry.ts";
 import { runCommand } from "../../host/run-command.ts";
 
 const home = mkdtempSync(join(tmpdir(), "mqtt-clients-"));

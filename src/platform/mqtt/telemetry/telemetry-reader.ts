@@ -4,8 +4,8 @@
  * A reader never blocks the broker. If a topic changes while the connection is full, its name is noted once, and its
  * latest state is sent when there is space. So a reader on a slow link gets fewer messages, not later ones.
  */
-import type { Identity } from "../../../api/exchange.ts";
-import { filtersOverlap, parseTopicFilter } from "../../../protocol/telemetry/topic-filter.ts";
+import type { Identity } from "#api/exchange.ts";
+import { filtersOverlap, parseTopicFilter } from "#protocol/telemetry/topic-filter.ts";
 import type { Subscription } from "../server/client-connection.ts";
 import type { Explanation } from "../server/reasons.ts";
 import { newsMax } from "./reader-limits.ts";

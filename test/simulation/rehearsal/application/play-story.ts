@@ -1,6 +1,6 @@
 /** Plays the stories that its arguments name, and prints their results as JSON. Simulated boards need a process of their own. */
 import { join } from "node:path";
-import { silentLogger } from "../../../../src/lib/logger.ts";
+import { silentLogger } from "#lib/logger.ts";
 import { prepareProcess } from "../fleet/prepare-process.ts";
 
 const directory = prepareProcess([]);

@@ -1,12 +1,12 @@
 /** A Compose project on the simulated stage: `web` with its uploads, beside `db` with its own claim. */
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { persistentVolumeResource } from "../../../../src/api/kinds/persistent-volume.ts";
-import { composeProjectLabel } from "../../../../src/api/rules/applications/application-ref.ts";
-import { boardLabel } from "../../../../src/api/volume-names.ts";
-import { getCopyPlan } from "../../../../src/capabilities/volumes/contract/copy-plan.ts";
-import { assert } from "../../../../src/lib/assert.ts";
-import type { Loose } from "../../../support/apiserver/test-api.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { getCopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { assert } from "#lib/assert.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
 import type { SimulatedStage } from "../fleet/simulated-stage.ts";
 import { claimsPath, classesPath, storageClass, volumesPath } from "../manifests.ts";
 

@@ -1,6 +1,6 @@
 /** Stories of an application of several services. Each returns what its user finds. */
 import { rmSync } from "node:fs";
-import { assert } from "../../../../src/lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import type { SimulatedStage } from "../fleet/simulated-stage.ts";
 import { volumesPath } from "../manifests.ts";
 import { Shop } from "./shop.ts";

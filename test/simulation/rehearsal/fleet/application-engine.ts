@@ -4,12 +4,9 @@
  */
 import { closeSync, fstatSync, openSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import {
-  SimulatedRuntime,
-  type SimulatedRuntimeOptions,
-} from "../../../../src/capabilities/demo/board/simulated-runtime.ts";
-import type { Clock } from "../../../../src/lib/clock.ts";
-import { epochMs } from "../../../../src/lib/dates.ts";
+import { SimulatedRuntime, type SimulatedRuntimeOptions } from "#capabilities/demo/board/simulated-runtime.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
 import { contentOf, type Observation, schemaFileOf } from "../stage.ts";
 import { Boot } from "./boot.ts";
 import { imageOf, type Registry, versionOf } from "./registry.ts";

@@ -3,9 +3,9 @@
  * programs know whose call they serve. After the power cut, no call and no timer of that code returns.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { CopyLink } from "../../../../src/capabilities/volumes/board/transfer/ports.ts";
-import type { Clock } from "../../../../src/lib/clock.ts";
-import { fleetDate } from "../../../../src/lib/dates.ts";
+import type { CopyLink } from "#capabilities/volumes/board/transfer/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import { fleetDate } from "#lib/dates.ts";
 import type { Timeline } from "./timeline.ts";
 
 const current = new AsyncLocalStorage<Boot | undefined>();

@@ -1,9 +1,9 @@
 /** A board's connection to the voter, which also carries its measurements and streams. Messages arrive in order, while it is plugged in. */
 
-import type { DownKind, UpKind } from "../../../../src/protocol/board-link.ts";
-import type { BoardStreamCarrier, HomeStreamCarrier } from "../../../../src/protocol/board-streams/stream-carriers.ts";
-import type { BoardTelemetryCarrier } from "../../../../src/protocol/telemetry/carriers.ts";
-import { BoardCable, VoterSocket } from "../../../support/boards/board-cable.ts";
+import type { DownKind, UpKind } from "#protocol/board-link.ts";
+import type { BoardStreamCarrier, HomeStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
+import type { BoardTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
+import { BoardCable, VoterSocket } from "#test/support/boards/board-cable.ts";
 import { Boot } from "./boot.ts";
 
 export class Socket extends VoterSocket implements BoardTelemetryCarrier, BoardStreamCarrier {

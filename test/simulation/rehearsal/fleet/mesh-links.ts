@@ -1,6 +1,6 @@
 /** Stands in for `src/capabilities/volumes/linux/copier/mesh-links.ts`: the boards' links for copies, in memory. */
-import type { CopyLink } from "../../../../src/capabilities/volumes/board/transfer/ports.ts";
-import type * as real from "../../../../src/capabilities/volumes/linux/copier/mesh-links.ts";
+import type { CopyLink } from "#capabilities/volumes/board/transfer/ports.ts";
+import type * as real from "#capabilities/volumes/linux/copier/mesh-links.ts";
 import { Boot } from "./boot.ts";
 
 export const copyPort: typeof real.copyPort = 10_061;

@@ -1,5 +1,5 @@
-import type { Clock } from "../../../../src/lib/clock.ts";
-import { type Logger, silentLogger } from "../../../../src/lib/logger.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type Logger, silentLogger } from "#lib/logger.ts";
 
 /** Prints the log of a simulated fleet, with its virtual time. */
 export function printingLog(clock: Clock, context: object = {}): Logger {

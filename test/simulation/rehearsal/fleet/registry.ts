@@ -1,5 +1,5 @@
 /** The registry of the rehearsal's application. Its versions are the patch numbers of 1.0. */
-import type { OpenRegistry } from "../../../../src/capabilities/updates/leader/workload-looks.ts";
+import type { OpenRegistry } from "#capabilities/updates/leader/workload-looks.ts";
 
 export function imageOf(version: number): string {
   return `registry.example/notes:1.0.${version}`;

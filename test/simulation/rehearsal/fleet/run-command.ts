@@ -1,10 +1,10 @@
 /** Runs `bramble` on the user's laptop. Like a board without power, a killed command makes no further call. */
 
-import type { ApiTransport } from "../../../../src/api/exchange.ts";
-import { checkVolumeFile, transferArchive } from "../../../../src/capabilities/volumes/linux/copy-volume.ts";
-import { delay } from "../../../../src/lib/clock.ts";
-import { epochMs } from "../../../../src/lib/dates.ts";
-import { brambleCommand, connectionTo } from "../../../support/cli/bramble-command.ts";
+import type { ApiTransport } from "#api/exchange.ts";
+import { checkVolumeFile, transferArchive } from "#capabilities/volumes/linux/copy-volume.ts";
+import { delay } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import type { Answer, Kill } from "../stage.ts";
 import { Boot, type Machine } from "./boot.ts";
 import type { World } from "./simulated-board.ts";

@@ -1,13 +1,9 @@
 /** Connects the real decision between a site's boards to the simulated network, and to a file on the card. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type {
-  OpenDecisions,
-  OpenDecisionsOptions,
-  SiteNetwork,
-} from "../../../../src/capabilities/sites/board/decision/ports.ts";
-import { SiteDecisions } from "../../../../src/capabilities/sites/board/decision/site-decisions.ts";
-import { replyWithinMs } from "../../../../src/capabilities/sites/board/decision/timing.ts";
+import type { OpenDecisions, OpenDecisionsOptions, SiteNetwork } from "#capabilities/sites/board/decision/ports.ts";
+import { SiteDecisions } from "#capabilities/sites/board/decision/site-decisions.ts";
+import { replyWithinMs } from "#capabilities/sites/board/decision/timing.ts";
 import type { Boot } from "./boot.ts";
 import type { SimulatedBoard, World } from "./simulated-board.ts";
 

@@ -4,8 +4,8 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { z } from "zod";
-import type { Archiver } from "../../../../src/agent/ports/files.ts";
-import { type Clock, delay } from "../../../../src/lib/clock.ts";
+import type { Archiver } from "#agent/ports/files.ts";
+import { type Clock, delay } from "#lib/clock.ts";
 import type { Archive } from "../stage.ts";
 
 /** Longer than a pod needs to start. */

@@ -1,6 +1,6 @@
 /** Spares the API server the requests whose answers are known. They would take a good part of each story's time. */
-import type { ApiReply, ApiTransport } from "../../../../src/api/exchange.ts";
-import { untilAborted } from "../../../../src/lib/until-aborted.ts";
+import type { ApiReply, ApiTransport } from "#api/exchange.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 
 /** Each command asks which kinds there are, and the answers never change. */
 const discovered = new Map<string, ApiReply>();

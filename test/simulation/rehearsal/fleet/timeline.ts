@@ -1,5 +1,5 @@
 /** The virtual time of a rehearsal. It moves on only when nothing else can. */
-import { isUsingFiles } from "../../../support/lib/file-work.ts";
+import { isUsingFiles } from "#test/support/lib/file-work.ts";
 import { VirtualTime } from "../../virtual-time.ts";
 
 interface Wait {

@@ -3,7 +3,7 @@
  * the real one.
  */
 import { EventEmitter } from "node:events";
-import { assert } from "../../../../src/lib/assert.ts";
+import { assert } from "#lib/assert.ts";
 import { Boot } from "./boot.ts";
 
 /** Each message takes a moment, so that a command can be killed between two. */

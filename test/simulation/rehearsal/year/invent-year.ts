@@ -1,5 +1,5 @@
 /** Chooses what befalls a fleet in each week of a year. */
-import { type Random, seededRandom } from "../../../../src/lib/random.ts";
+import { type Random, seededRandom } from "#lib/random.ts";
 
 export const dayMs = 86_400_000;
 export const weeksOfYear = 52;

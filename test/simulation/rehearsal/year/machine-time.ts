@@ -1,12 +1,12 @@
 /** The date on a machine without a battery: its kernel's clock, its time server, and the product's `FleetClock` with its part. */
-import { clockPart } from "../../../../src/daemon/board/parts/clock.ts";
-import type { HostRoot } from "../../../../src/doctor/ports.ts";
-import type { Clock } from "../../../../src/lib/clock.ts";
-import { epochMs, fleetDate } from "../../../../src/lib/dates.ts";
-import { clockFloorMs, FleetClock } from "../../../../src/lib/fleet-clock.ts";
-import { PartLoop } from "../../../../src/lib/parts/part-loop.ts";
-import { timesyncPath } from "../../../../src/platform/host/doctor/clock-keeper.ts";
-import { partContext } from "../../../support/lib/part-context.ts";
+import { clockPart } from "#daemon/board/parts/clock.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs, fleetDate } from "#lib/dates.ts";
+import { clockFloorMs, FleetClock } from "#lib/fleet-clock.ts";
+import { PartLoop } from "#lib/parts/part-loop.ts";
+import { timesyncPath } from "#platform/host/doctor/clock-keeper.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
 
 /** A time server answers this long after a boot. */
 const synchronizeMs = 5_000;

@@ -1,6 +1,6 @@
 /** Plays ten minutes and leaps a week, for a year, and judges what the fleet's owner would find. */
 import { globSync } from "node:fs";
-import { cronJobResource } from "../../../../src/api/kinds/batch/cron-job.ts";
+import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
 import { claimsPath, classesPath } from "../manifests.ts";
 import { type Census, takeCensus } from "./census.ts";
 import { boardNames, censusWeeks, clockErrors, dayMs, type Incident } from "./invent-year.ts";

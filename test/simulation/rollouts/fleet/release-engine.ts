@@ -1,8 +1,8 @@
 /** A board's container engine, whose containers behave as their release does on that board. */
-import { label } from "../../../../src/agent/pod/observed-pod.ts";
-import { SimulatedRuntime } from "../../../../src/capabilities/demo/board/simulated-runtime.ts";
-import { assert } from "../../../../src/lib/assert.ts";
-import type { Clock } from "../../../../src/lib/clock.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { assert } from "#lib/assert.ts";
+import type { Clock } from "#lib/clock.ts";
 import { Boot } from "../../rehearsal/fleet/boot.ts";
 import { imageOf, mayStopCommand } from "../manifests.ts";
 import { type BoardPlan, type Flaw, flawOn, lateMs, type Release, type Story } from "../story.ts";

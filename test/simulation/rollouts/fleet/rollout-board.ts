@@ -1,11 +1,11 @@
 /** A board in the simulation of rollouts: the real agent, with an engine, a cable and a power supply that can fail. */
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { Environment } from "../../../../src/client/controller.ts";
-import { epochMs } from "../../../../src/lib/dates.ts";
-import { startTestAgent } from "../../../support/agent/start-test-agent.ts";
-import { TestMounts, TestSliceStore, testFacts } from "../../../support/agent/test-board.ts";
-import { SimulatedDevices } from "../../../support/capabilities/devices/board/simulated-devices.ts";
+import type { Environment } from "#client/controller.ts";
+import { epochMs } from "#lib/dates.ts";
+import { startTestAgent } from "#test/support/agent/start-test-agent.ts";
+import { TestMounts, TestSliceStore, testFacts } from "#test/support/agent/test-board.ts";
+import { SimulatedDevices } from "#test/support/capabilities/devices/board/simulated-devices.ts";
 import { Boot, type Machine } from "../../rehearsal/fleet/boot.ts";
 import { Cable, type Socket } from "../../rehearsal/fleet/cable.ts";
 import type { Timeline } from "../../rehearsal/fleet/timeline.ts";

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import type { RequestListener } from "node:http";
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
-import type { Extension } from "../../../../src/apiserver/extensions/extension.ts";
-import { HttpsExtensionTransport } from "../../../../src/platform/host/clients/extension-transport.ts";
-import { exportKeyPem } from "../../../../src/platform/pki/board-key.ts";
-import { keyAlgorithm, loadX509, signingAlgorithm } from "../../../../src/platform/pki/x509.ts";
+import type { Extension } from "#apiserver/extensions/extension.ts";
+import { HttpsExtensionTransport } from "#platform/host/clients/extension-transport.ts";
+import { exportKeyPem } from "#platform/pki/board-key.ts";
+import { keyAlgorithm, loadX509, signingAlgorithm } from "#platform/pki/x509.ts";
 import { AgentTo } from "./agent-to.ts";
 
 export class TestExtension {

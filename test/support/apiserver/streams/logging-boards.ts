@@ -6,7 +6,7 @@ import {
   type BoardStreams,
   type StreamEnd,
   type StreamRequest,
-} from "../../../../src/protocol/board-stream.ts";
+} from "#protocol/board-stream.ts";
 
 type LogRequest = Extract<StreamRequest, { readonly type: "log" }>;
 

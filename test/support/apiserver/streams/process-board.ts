@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { connect } from "node:net";
 import { PassThrough, Readable, type Writable } from "node:stream";
-import { waitUntilDrained } from "../../../../src/apiserver/streams/byte-link.ts";
+import { waitUntilDrained } from "#apiserver/streams/byte-link.ts";
 import {
   type BoardStream,
   BoardStreamError,
@@ -10,7 +10,7 @@ import {
   type StreamChannel,
   type StreamEnd,
   type StreamRequest,
-} from "../../../../src/protocol/board-stream.ts";
+} from "#protocol/board-stream.ts";
 
 interface ProcessEnds {
   readonly input: Writable | undefined;

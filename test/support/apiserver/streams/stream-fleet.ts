@@ -2,7 +2,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { MetricRegistry } from "../../../../src/lib/metrics.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
 import type { Loose } from "../test-api.ts";
 import { TestHttps } from "../test-https.ts";
 import { ProcessBoard } from "./process-board.ts";

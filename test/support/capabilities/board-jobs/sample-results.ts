@@ -1,6 +1,6 @@
 /** The status and the reports of the BoardJob `water`, as a leader and its boards would have made them. */
-import type { BoardGroup, BoardJobStatus } from "../../../../src/capabilities/board-jobs/contract/board-job-status.ts";
-import type { JobReport, Run } from "../../../../src/capabilities/board-jobs/contract/run.ts";
+import type { BoardGroup, BoardJobStatus } from "#capabilities/board-jobs/contract/board-job-status.ts";
+import type { JobReport, Run } from "#capabilities/board-jobs/contract/run.ts";
 
 export const jobsPath = "/apis/bramble.io/v1/namespaces/default/boardjobs";
 

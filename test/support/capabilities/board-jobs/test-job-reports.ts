@@ -1,6 +1,6 @@
 /** The reports about BoardJobs that a voter holds, set by a test in place of its boards. */
-import type { JobReport } from "../../../../src/capabilities/board-jobs/contract/run.ts";
-import type { HeldReports } from "../../../../src/capabilities/board-jobs/contract/run-table.ts";
+import type { JobReport } from "#capabilities/board-jobs/contract/run.ts";
+import type { HeldReports } from "#capabilities/board-jobs/contract/run-table.ts";
 
 export class TestJobReports implements HeldReports {
   readonly #reports = new Map<string, JobReport>();

@@ -3,7 +3,7 @@ import type {
   BoardGroup,
   BoardSettingsStatus,
   BoardState,
-} from "../../../../src/capabilities/board-settings/contract/board-settings-status.ts";
+} from "#capabilities/board-settings/contract/board-settings-status.ts";
 
 export const settingsPath = "/apis/bramble.io/v1/boardsettings";
 export const sampleKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPsTosAZStw/DMyzZCtHyUs8VcJARly0dlsUT/qaFKJ7 laptop";

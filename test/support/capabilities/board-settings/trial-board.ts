@@ -4,20 +4,20 @@
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync, renameSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
-import type { BoardPorts, Setter, Setters } from "../../../../src/capabilities/board-settings/board/ports.ts";
-import { SettingsKeeper } from "../../../../src/capabilities/board-settings/board/settings-keeper.ts";
-import type { SettingsAnswer, SettingsOrder } from "../../../../src/capabilities/board-settings/contract/order.ts";
-import type { Settings } from "../../../../src/capabilities/board-settings/contract/settings.ts";
-import { configSetter } from "../../../../src/capabilities/board-settings/linux/config-setter.ts";
-import { interfacesSetter } from "../../../../src/capabilities/board-settings/linux/interfaces-setter.ts";
-import { sshKeysSetter } from "../../../../src/capabilities/board-settings/linux/ssh-keys-setter.ts";
-import { timeServersSetter } from "../../../../src/capabilities/board-settings/linux/time-servers-setter.ts";
-import { timeZoneSetter } from "../../../../src/capabilities/board-settings/linux/time-zone-setter.ts";
-import { wifiSetter } from "../../../../src/capabilities/board-settings/linux/wifi-setter.ts";
-import { parseConfiguration } from "../../../../src/cli/configuration.ts";
-import { trialPathsOf } from "../../../../src/cli/configuration-file.ts";
-import { silentLogger } from "../../../../src/lib/logger.ts";
-import type { HealthRow } from "../../../../src/lib/parts/fault.ts";
+import type { BoardPorts, Setter, Setters } from "#capabilities/board-settings/board/ports.ts";
+import { SettingsKeeper } from "#capabilities/board-settings/board/settings-keeper.ts";
+import type { SettingsAnswer, SettingsOrder } from "#capabilities/board-settings/contract/order.ts";
+import type { Settings } from "#capabilities/board-settings/contract/settings.ts";
+import { configSetter } from "#capabilities/board-settings/linux/config-setter.ts";
+import { interfacesSetter } from "#capabilities/board-settings/linux/interfaces-setter.ts";
+import { sshKeysSetter } from "#capabilities/board-settings/linux/ssh-keys-setter.ts";
+import { timeServersSetter } from "#capabilities/board-settings/linux/time-servers-setter.ts";
+import { timeZoneSetter } from "#capabilities/board-settings/linux/time-zone-setter.ts";
+import { wifiSetter } from "#capabilities/board-settings/linux/wifi-setter.ts";
+import { parseConfiguration } from "#cli/configuration.ts";
+import { trialPathsOf } from "#cli/configuration-file.ts";
+import { silentLogger } from "#lib/logger.ts";
+import type { HealthRow } from "#lib/parts/fault.ts";
 import { temporarySystem } from "./temporary-system.ts";
 
 const configPath = "etc/bramble/config.yaml";

@@ -1,11 +1,11 @@
 /** One bridge as a process of its own, without a board. `BridgeProcess` starts it and gives it orders. */
 
-import type { Route } from "../../../../src/capabilities/bridges/board/forwarder.ts";
-import { type OpenBridge, openBridge } from "../../../../src/capabilities/bridges/linux/open-bridge.ts";
-import { silentLogger } from "../../../../src/lib/logger.ts";
-import { v8Heap } from "../../../../src/platform/host/heap-tuning.ts";
-import { systemClock } from "../../../../src/platform/host/system-clock.ts";
-import type { BridgeFigures } from "../../../../src/protocol/telemetry/bridge-figures.ts";
+import type { Route } from "#capabilities/bridges/board/forwarder.ts";
+import { type OpenBridge, openBridge } from "#capabilities/bridges/linux/open-bridge.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { v8Heap } from "#platform/host/heap-tuning.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import type { BridgeFigures } from "#protocol/telemetry/bridge-figures.ts";
 
 export interface BridgeOpening {
   readonly directory: string;

@@ -1,5 +1,5 @@
 /** Mosquitto as a bridge that stores and forwards, to compare with. */
-import { Mosquitto } from "../../platform/mqtt/mosquitto.ts";
+import { Mosquitto } from "#test/support/platform/mqtt/mosquitto.ts";
 
 /** Sends all topics to a port on loopback, and saves its queue in `directory`. `settings` change its defaults. */
 export function startMosquittoBridge(

@@ -8,13 +8,13 @@ import type {
   Destination,
   Forwarder,
   ForwarderSettings,
-} from "../../../../src/capabilities/bridges/board/forwarder.ts";
-import { openForwarder } from "../../../../src/capabilities/bridges/linux/open-forwarder.ts";
-import type { Clock } from "../../../../src/lib/clock.ts";
-import { silentLogger } from "../../../../src/lib/logger.ts";
-import { systemClock } from "../../../../src/platform/host/system-clock.ts";
-import { type BridgeFigures, bridgeFiguresSchema } from "../../../../src/protocol/telemetry/bridge-figures.ts";
-import { eventually } from "../../lib/eventually.ts";
+} from "#capabilities/bridges/board/forwarder.ts";
+import { openForwarder } from "#capabilities/bridges/linux/open-forwarder.ts";
+import type { Clock } from "#lib/clock.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { type BridgeFigures, bridgeFiguresSchema } from "#protocol/telemetry/bridge-figures.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 
 /** A message at which the connection ends takes several connections until it is parked. */
 const waitMsMax = 60_000;

@@ -1,9 +1,9 @@
 /** A Deployment whose ReplicaSets obey their sizes in the model's own time: for tests of a plan's results. */
-import type { Deployment } from "../../../../src/api/kinds/apps/deployment.ts";
-import type { ReplicaSet } from "../../../../src/api/kinds/apps/replica-set.ts";
-import { revisionKey } from "../../../../src/api/rules/deployment/names.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
+import { revisionKey } from "#api/rules/deployment/names.ts";
 
-import { type DeploymentPlan, planDeployment } from "../../../../src/controllers/deployment/plan.ts";
+import { type DeploymentPlan, planDeployment } from "#controllers/deployment/plan.ts";
 
 interface ModelSet {
   set: ReplicaSet;

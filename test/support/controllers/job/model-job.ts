@@ -1,13 +1,13 @@
 /** A simulated Job whose pods end when the test decides, to test the effect of several plans. */
-import type { Job } from "../../../../src/api/kinds/batch/job.ts";
-import type { Pod } from "../../../../src/api/kinds/pod.ts";
-import { isPodFinished } from "../../../../src/api/kinds/pod-state.ts";
-import type { PodCondition, PodStatus } from "../../../../src/api/kinds/pod-status.ts";
-import { formatTime } from "../../../../src/api/meta/time.ts";
-import { completionIndexKey, trackingFinalizer } from "../../../../src/controllers/job/job-pod.ts";
-import { type JobStep, planJob } from "../../../../src/controllers/job/plan.ts";
-import { podForJob } from "../../../../src/controllers/job/pod-for-job.ts";
-import { makeJob } from "../../client/objects.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { PodCondition, PodStatus } from "#api/kinds/pod-status.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { completionIndexKey, trackingFinalizer } from "#controllers/job/job-pod.ts";
+import { type JobStep, planJob } from "#controllers/job/plan.ts";
+import { podForJob } from "#controllers/job/pod-for-job.ts";
+import { makeJob } from "#test/support/client/objects.ts";
 
 const stepsMax = 200;
 

@@ -1,12 +1,7 @@
 /**
  * An element table in memory. It refuses what the kernel refuses, and applies a change completely or not at all.
  */
-import {
-  type Elements,
-  type ElementTable,
-  type TableChange,
-  TableMismatch,
-} from "../../../../src/network/element-table/ports.ts";
+import { type Elements, type ElementTable, type TableChange, TableMismatch } from "#network/element-table/ports.ts";
 
 interface Table {
   /** Types by name. */

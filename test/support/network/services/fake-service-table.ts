@@ -1,4 +1,4 @@
-import type { GoneEndpoint, ServiceTable } from "../../../../src/network/services/ports.ts";
+import type { GoneEndpoint, ServiceTable } from "#network/services/ports.ts";
 import { FakeElementTable } from "../element-table/fake-element-table.ts";
 
 /** The kernel's table of Services in memory. */

@@ -12,13 +12,13 @@ import type {
   BoardService,
   BoardServicePort,
   ServiceProtocol,
-} from "../../../../src/api/services/board-service.ts";
-import { ElementLedger } from "../../../../src/network/element-table/element-ledger.ts";
-import { renderChange } from "../../../../src/network/element-table/render-change.ts";
-import { forwardingRules } from "../../../../src/network/services/forwarding-rules.ts";
-import { serviceElements } from "../../../../src/network/services/service-elements.ts";
-import { serviceFeatures } from "../../../../src/network/services/service-features.ts";
-import { declareChains, neededChainNames, serviceTableName } from "../../../../src/network/services/table-shape.ts";
+} from "#api/services/board-service.ts";
+import { ElementLedger } from "#network/element-table/element-ledger.ts";
+import { renderChange } from "#network/element-table/render-change.ts";
+import { forwardingRules } from "#network/services/forwarding-rules.ts";
+import { serviceElements } from "#network/services/service-elements.ts";
+import { serviceFeatures } from "#network/services/service-features.ts";
+import { declareChains, neededChainNames, serviceTableName } from "#network/services/table-shape.ts";
 
 const leading = forwardingRules({ serviceCidr: "10.43.0.0/16", podCidrFleet: "10.42.0.0/16" }, [22, 6443]);
 

@@ -1,9 +1,9 @@
 /** The tests of every `ServiceTable`, for the fake and for the kernel's table. */
 import { describe, expect, it } from "vitest";
-import { type TableChange, TableMismatch } from "../../../../src/network/element-table/ports.ts";
-import type { ServiceTable } from "../../../../src/network/services/ports.ts";
-import { serviceFeatures } from "../../../../src/network/services/service-features.ts";
-import { fullTableShape } from "../../../../src/network/services/table-shape.ts";
+import { type TableChange, TableMismatch } from "#network/element-table/ports.ts";
+import type { ServiceTable } from "#network/services/ports.ts";
+import { serviceFeatures } from "#network/services/service-features.ts";
+import { fullTableShape } from "#network/services/table-shape.ts";
 
 const shape = fullTableShape(
   { podCidr: "10.42.1.0/24", podCidrFleet: "10.42.0.0/16", serviceCidr: "10.43.0.0/16" },

@@ -1,7 +1,7 @@
-import type { Clock } from "../../../../src/lib/clock.ts";
-import type { NetworkProbes } from "../../../../src/network/ports.ts";
-import { routeCounts } from "../../../../src/platform/host/network/network-probes.ts";
-import { partContext } from "../../lib/part-context.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { NetworkProbes } from "#network/ports.ts";
+import { routeCounts } from "#platform/host/network/network-probes.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
 import type { BareBoard } from "./bare-board.ts";
 
 /** The context for a bare board's network. The test runs outside that network, so only the route probe works. */

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type RunCommand, runCommand, runCommandWithPrefix } from "../../../../src/platform/host/run-command.ts";
+import { type RunCommand, runCommand, runCommandWithPrefix } from "#platform/host/run-command.ts";
 
 export interface BareBoard {
   readonly pid: number;

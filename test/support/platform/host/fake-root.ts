@@ -3,9 +3,9 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import type { HostRoot } from "../../../../src/doctor/ports.ts";
-import { directoryRoot } from "../../../../src/platform/host/doctor/directory-root.ts";
-import type { RunCommand } from "../../../../src/platform/host/run-command.ts";
+import type { HostRoot } from "#doctor/ports.ts";
+import { directoryRoot } from "#platform/host/doctor/directory-root.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
 
 export interface FakeRoot {
   readonly path: string;

@@ -1,4 +1,4 @@
-import type { RunCommand } from "../../../../src/platform/host/run-command.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
 
 /**
  * Everything that Bramble could leave in a board's kernel: rules, interfaces, addresses, routes and settings, as text.

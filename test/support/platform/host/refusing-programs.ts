@@ -1,4 +1,4 @@
-import { CommandError, type RunCommand } from "../../../../src/platform/host/run-command.ts";
+import { CommandError, type RunCommand } from "#platform/host/run-command.ts";
 
 /** Simulates a kernel with missing features: `nft` and `iptables` fail for rules that `lacks` matches. */
 export function refusing(run: RunCommand, lacks: () => RegExp | undefined): RunCommand {

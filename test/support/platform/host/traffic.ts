@@ -1,7 +1,7 @@
 /** Real clients and servers for tests, in any process's network namespace, over TCP and UDP. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import type { RunCommand } from "../../../../src/platform/host/run-command.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
 
 /** Answers over both protocols with its name and the address of its client. */
 const server = `

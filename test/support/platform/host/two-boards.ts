@@ -1,13 +1,13 @@
 /** Two boards on a cable, with real networks and pods that answer on port 8080 with their name. Needs root. */
 
-import { endpointAnnotation, publicKeyAnnotation } from "../../../../src/api/mesh-annotations.ts";
-import type { Clock } from "../../../../src/lib/clock.ts";
-import type { BoardNetwork } from "../../../../src/network/board-network.ts";
-import type { MeshNode } from "../../../../src/network/render/mesh.ts";
-import { type NetworkOptions, startNetwork } from "../../../../src/platform/host/network/start-network.ts";
-import type { RunCommand } from "../../../../src/platform/host/run-command.ts";
-import { systemClock } from "../../../../src/platform/host/system-clock.ts";
-import { eventually } from "../../lib/eventually.ts";
+import { endpointAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { BoardNetwork } from "#network/board-network.ts";
+import type { MeshNode } from "#network/render/mesh.ts";
+import { type NetworkOptions, startNetwork } from "#platform/host/network/start-network.ts";
+import type { RunCommand } from "#platform/host/run-command.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { type BareBoard, cable, inSandbox, startBareBoard } from "./bare-board.ts";
 import { bareBoardContext } from "./bare-board-context.ts";
 import { answerIn, ask } from "./traffic.ts";

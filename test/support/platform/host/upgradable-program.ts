@@ -4,7 +4,7 @@ import { copyFileSync, mkdtempSync, readlinkSync, renameSync, rmSync, writeFileS
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
-import { commandEnvironment } from "../../../../src/platform/host/run-command.ts";
+import { commandEnvironment } from "#platform/host/run-command.ts";
 
 export function copyProgram(name: string) {
   const env = commandEnvironment();

@@ -1,11 +1,11 @@
 /** What voters and boards may rely on, whichever broker carries their words. */
 import { afterEach, describe, expect, it } from "vitest";
-import type { HomeLink } from "../../../../src/platform/board/board-part.ts";
-import type { AgentLink, BoardLinks } from "../../../../src/protocol/board-link.ts";
-import type { BoardStreamCarrier, HomeStreamCarrier } from "../../../../src/protocol/board-streams/stream-carriers.ts";
-import type { BoardTelemetryCarrier, HomeTelemetryCarrier } from "../../../../src/protocol/telemetry/carriers.ts";
-import type { Member, VoterTransport } from "../../../../src/replication/ports.ts";
-import { eventually } from "../../lib/eventually.ts";
+import type { HomeLink } from "#platform/board/board-part.ts";
+import type { AgentLink, BoardLinks } from "#protocol/board-link.ts";
+import type { BoardStreamCarrier, HomeStreamCarrier } from "#protocol/board-streams/stream-carriers.ts";
+import type { BoardTelemetryCarrier, HomeTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
+import type { Member, VoterTransport } from "#replication/ports.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import type { TestVoter } from "./test-fleet.ts";
 
 /** A voter's links, up and serving boards. */

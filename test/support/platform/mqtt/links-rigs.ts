@@ -1,12 +1,12 @@
 /** Voters and boards on loopback: each voter with its own broker, or all of them at one Mosquitto. */
-import { recordOf } from "../../../../src/apiserver/joining/board-record.ts";
-import { silentLogger } from "../../../../src/lib/logger.ts";
-import { seededRandom } from "../../../../src/lib/random.ts";
-import { systemClock } from "../../../../src/platform/host/system-clock.ts";
-import { MqttBoardLinks } from "../../../../src/platform/mqtt/mqtt-board-links.ts";
-import { SharedAgentLink } from "../../../../src/platform/mqtt/shared/shared-agent-link.ts";
-import { SharedVoterLink } from "../../../../src/platform/mqtt/shared/shared-voter-link.ts";
-import type { TlsCredentials } from "../../../../src/platform/mqtt/tls-credentials.ts";
+import { recordOf } from "#apiserver/joining/board-record.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { MqttBoardLinks } from "#platform/mqtt/mqtt-board-links.ts";
+import { SharedAgentLink } from "#platform/mqtt/shared/shared-agent-link.ts";
+import { SharedVoterLink } from "#platform/mqtt/shared/shared-voter-link.ts";
+import type { TlsCredentials } from "#platform/mqtt/tls-credentials.ts";
 import type { ClosableAgentLink, LinksRig, RigVoter } from "./links-conformance.ts";
 import { Mosquitto } from "./mosquitto.ts";
 import { address, memberOf, TestFleet, type TestVoter } from "./test-fleet.ts";

@@ -5,10 +5,10 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
-import type { Endpoint } from "../../../../src/lib/endpoint.ts";
-import type { TlsCredentials } from "../../../../src/platform/mqtt/tls-credentials.ts";
-import { freePort } from "../../free-ports.ts";
-import { eventually } from "../../lib/eventually.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
+import type { TlsCredentials } from "#platform/mqtt/tls-credentials.ts";
+import { freePort } from "#test/support/free-ports.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { address } from "./test-fleet.ts";
 
 const samples = new URL("../../../../config/mosquitto/", import.meta.url);

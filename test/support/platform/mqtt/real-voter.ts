@@ -1,17 +1,17 @@
 /** A voter put together as on a board, without API, agent and controllers: what tests and benches start processes of. */
 import { join } from "node:path";
-import type { Endpoint } from "../../../../src/lib/endpoint.ts";
-import type { Logger } from "../../../../src/lib/logger.ts";
-import { FileDisk } from "../../../../src/platform/disk/file-disk.ts";
-import { secureRandom } from "../../../../src/platform/host/secure-random.ts";
-import { systemClock } from "../../../../src/platform/host/system-clock.ts";
-import { LevelStateBackend } from "../../../../src/platform/level/level-state-backend.ts";
-import { ControlBroker } from "../../../../src/platform/mqtt/control-broker.ts";
-import { MqttVoterTransport } from "../../../../src/platform/mqtt/mqtt-voter-transport.ts";
-import type { TlsCredentials } from "../../../../src/platform/mqtt/tls-credentials.ts";
-import { openReplicatedStore, type ReplicatedStoreOptions } from "../../../../src/replication/open-replicated-store.ts";
-import type { Member, VoterId, VoterTransport } from "../../../../src/replication/ports.ts";
-import type { ReplicatedVoter } from "../../../../src/replication/replicated-voter.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
+import type { Logger } from "#lib/logger.ts";
+import { FileDisk } from "#platform/disk/file-disk.ts";
+import { secureRandom } from "#platform/host/secure-random.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { LevelStateBackend } from "#platform/level/level-state-backend.ts";
+import { ControlBroker } from "#platform/mqtt/control-broker.ts";
+import { MqttVoterTransport } from "#platform/mqtt/mqtt-voter-transport.ts";
+import type { TlsCredentials } from "#platform/mqtt/tls-credentials.ts";
+import { openReplicatedStore, type ReplicatedStoreOptions } from "#replication/open-replicated-store.ts";
+import type { Member, VoterId, VoterTransport } from "#replication/ports.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
 
 export interface VoterOnDiskOptions extends Pick<ReplicatedStoreOptions, "tuning" | "onFailure"> {
   readonly id: VoterId;

@@ -2,10 +2,10 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { silentLogger } from "../../../../src/lib/logger.ts";
-import type { Member, VoterChannel, VoterId, VoterTransport } from "../../../../src/replication/ports.ts";
-import type { ReplicatedVoter } from "../../../../src/replication/replicated-voter.ts";
-import { eventually } from "../../lib/eventually.ts";
+import { silentLogger } from "#lib/logger.ts";
+import type { Member, VoterChannel, VoterId, VoterTransport } from "#replication/ports.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import type { LinksRig, RigVoter } from "./links-conformance.ts";
 import { openVoterOnDisk } from "./real-voter.ts";
 

@@ -1,21 +1,17 @@
 /** A fleet's certificates and brokers on loopback, for tests of everything that speaks over real TLS. */
 import { connect, type TLSSocket } from "node:tls";
-import type { Clock } from "../../../../src/lib/clock.ts";
-import { type Logger, silentLogger } from "../../../../src/lib/logger.ts";
-import { seededRandom } from "../../../../src/lib/random.ts";
-import { systemClock } from "../../../../src/platform/host/system-clock.ts";
-import { ControlBroker } from "../../../../src/platform/mqtt/control-broker.ts";
-import { MqttAgentLink } from "../../../../src/platform/mqtt/mqtt-agent-link.ts";
-import { MqttVoterTransport } from "../../../../src/platform/mqtt/mqtt-voter-transport.ts";
-import type { LinkContext } from "../../../../src/platform/mqtt/reconnecting-link.ts";
-import type { TlsCredentials } from "../../../../src/platform/mqtt/tls-credentials.ts";
-import { createKeyAndCsr } from "../../../../src/platform/pki/board-key.ts";
-import {
-  createFleetAuthority,
-  type FleetAuthority,
-  openFleetAuthority,
-} from "../../../../src/platform/pki/fleet-authority.ts";
-import type { Member, VoterId } from "../../../../src/replication/ports.ts";
+import type { Clock } from "#lib/clock.ts";
+import { type Logger, silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { ControlBroker } from "#platform/mqtt/control-broker.ts";
+import { MqttAgentLink } from "#platform/mqtt/mqtt-agent-link.ts";
+import { MqttVoterTransport } from "#platform/mqtt/mqtt-voter-transport.ts";
+import type { LinkContext } from "#platform/mqtt/reconnecting-link.ts";
+import type { TlsCredentials } from "#platform/mqtt/tls-credentials.ts";
+import { createKeyAndCsr } from "#platform/pki/board-key.ts";
+import { createFleetAuthority, type FleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
+import type { Member, VoterId } from "#replication/ports.ts";
 
 export const address = "127.0.0.1";
 

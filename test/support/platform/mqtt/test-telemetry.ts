@@ -1,12 +1,12 @@
 /** A telemetry broker on loopback whose readers are known by name, and real clients that read there. */
 import { connect as connectMqtt, type IClientOptions, type MqttClient } from "mqtt";
-import type { Identity } from "../../../../src/api/exchange.ts";
-import { clientIdentity } from "../../../../src/apiserver/authentication/authenticate.ts";
-import { silentLogger } from "../../../../src/lib/logger.ts";
-import { TelemetryBroker } from "../../../../src/platform/mqtt/telemetry/telemetry-broker.ts";
-import { rightsToSubscribe } from "../../../../src/protocol/telemetry/topic-rights.ts";
-import { eventually } from "../../lib/eventually.ts";
-import { VirtualClock } from "../../lib/virtual-clock.ts";
+import type { Identity } from "#api/exchange.ts";
+import { clientIdentity } from "#apiserver/authentication/authenticate.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { TelemetryBroker } from "#platform/mqtt/telemetry/telemetry-broker.ts";
+import { rightsToSubscribe } from "#protocol/telemetry/topic-rights.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { address, type TestFleet, type TestVoter } from "./test-fleet.ts";
 
 export const root = "bramble/home/telemetry/v1";

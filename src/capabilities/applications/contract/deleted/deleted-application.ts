@@ -3,16 +3,16 @@
  * Secret of `kube-system`, which the namespace's users can neither read nor write.
  */
 import { z } from "zod";
-import { positionSchema } from "../../../../api/kinds/data-position.ts";
-import { base64OfText, textOfBase64 } from "../../../../api/meta/base64.ts";
-import { listObjects } from "../../../../api/requests/plain-objects.ts";
-import { workloadResourceNames } from "../../../../api/rules/applications/application-ref.ts";
-import { type PlainObject, plainObjectSchema } from "../../../../api/rules/manifests/manifest-object.ts";
-import type { SendRequest } from "../../../../api/send-request.ts";
-import { memoize } from "../../../../lib/memoize.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
-import { readKeptProject } from "../../../compose/contract/kept-project.ts";
-import type { LooseDirectory, Trashed } from "../../../volumes/contract/volume-report.ts";
+import { positionSchema } from "#api/kinds/data-position.ts";
+import { base64OfText, textOfBase64 } from "#api/meta/base64.ts";
+import { listObjects } from "#api/requests/plain-objects.ts";
+import { workloadResourceNames } from "#api/rules/applications/application-ref.ts";
+import { type PlainObject, plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import type { SendRequest } from "#api/send-request.ts";
+import { readKeptProject } from "#capabilities/compose/contract/kept-project.ts";
+import type { LooseDirectory, Trashed } from "#capabilities/volumes/contract/volume-report.ts";
+import { memoize } from "#lib/memoize.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 export const recordsNamespace = "kube-system";
 export const recordType = "bramble/deleted-application";

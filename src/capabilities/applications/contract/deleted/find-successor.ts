@@ -1,8 +1,8 @@
 /** Finds an application that was made anew under a deleted one's name, and would not see the restored data. */
 
-import { findPodTemplate, matchReadObjects } from "../../../../api/rules/applications/object-uses.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
+import { findPodTemplate, matchReadObjects } from "#api/rules/applications/object-uses.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
 import { type ReadApplication, readApplication } from "../read-application.ts";
 import { type DeletedApplication, isWorkload } from "./deleted-application.ts";
 import type { LocatedClaim } from "./locate-data.ts";

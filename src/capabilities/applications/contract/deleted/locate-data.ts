@@ -1,28 +1,25 @@
 /** Finds a deleted application by its name, and the data of each of its claims. */
 
-import { namespaceResource } from "../../../../api/kinds/namespace.ts";
-import { isNodeReady, type Node, nodeResource } from "../../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { isBoardClaim } from "../../../../api/rules/applications/board-claim.ts";
-import { listApplications } from "../../../../api/rules/applications/read-applications.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
-import { askEveryMs, find, list, type RequestSession } from "../../../../api/typed-requests.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { poll } from "../../../../lib/poll.ts";
-import { isClaimObject } from "../../../compose/contract/workload-data.ts";
-import type { PlacedDirectory } from "../../../volumes/contract/claim-from-directory.ts";
-import { isAtLeast } from "../../../volumes/contract/position.ts";
-import { beginWithAnnotation } from "../../../volumes/contract/volume-names.ts";
-import { buildVolumeOrigin, findApplicationOfOrigin } from "../../../volumes/contract/volume-origin.ts";
-import { type LooseDirectory, type Trashed, volumeReportOf } from "../../../volumes/contract/volume-report.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
+import { listApplications } from "#api/rules/applications/read-applications.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { askEveryMs, find, list, type RequestSession } from "#api/typed-requests.ts";
+import { isClaimObject } from "#capabilities/compose/contract/workload-data.ts";
+import type { PlacedDirectory } from "#capabilities/volumes/contract/claim-from-directory.ts";
+import { isAtLeast } from "#capabilities/volumes/contract/position.ts";
+import { beginWithAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { buildVolumeOrigin, findApplicationOfOrigin } from "#capabilities/volumes/contract/volume-origin.ts";
+import { type LooseDirectory, type Trashed, volumeReportOf } from "#capabilities/volumes/contract/volume-report.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import {
   type DeletedApplication,
   type FormerVolume,

@@ -1,21 +1,21 @@
 /** Creates the objects of a deleted application again. Objects that exist stay as they are. */
 
 import { z } from "zod";
-import { ApiError } from "../../../../api/api-error.ts";
-import { pathOfObject } from "../../../../api/api-path.ts";
-import { isPlainObject } from "../../../../api/meta/schema.ts";
-import { findObject, formatPlainName, mergePatch } from "../../../../api/requests/plain-objects.ts";
-import { recreateObject } from "../../../../api/requests/recreate-object.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { applyOrderOf, makesPods } from "../../../../api/rules/manifests/plan-prune.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
-import { withinNamespaceQuery } from "../../../../api/within-namespace.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
-import { limitsPods } from "../../../backups/contract/restorable-objects.ts";
-import { hasSameFiles, keptFilesManager, patchPreviousFiles } from "../../../compose/contract/kept-history.ts";
-import { findTrust, readTrust, recordTrust } from "../../../compose/contract/trusted-files.ts";
-import { isClaimObject } from "../../../compose/contract/workload-data.ts";
+import { ApiError } from "#api/api-error.ts";
+import { pathOfObject } from "#api/api-path.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { findObject, formatPlainName, mergePatch } from "#api/requests/plain-objects.ts";
+import { recreateObject } from "#api/requests/recreate-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { applyOrderOf, makesPods } from "#api/rules/manifests/plan-prune.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { withinNamespaceQuery } from "#api/within-namespace.ts";
+import { limitsPods } from "#capabilities/backups/contract/restorable-objects.ts";
+import { hasSameFiles, keptFilesManager, patchPreviousFiles } from "#capabilities/compose/contract/kept-history.ts";
+import { findTrust, readTrust, recordTrust } from "#capabilities/compose/contract/trusted-files.ts";
+import { isClaimObject } from "#capabilities/compose/contract/workload-data.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type DeletedApplication, findFile } from "./deleted-application.ts";
 
 /** Returns the Secret with the project's present files, if the project was applied again with other ones. */

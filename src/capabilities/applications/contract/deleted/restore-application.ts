@@ -1,21 +1,21 @@
 /** Brings a deleted application back with its data, for `bramble volume trash restore` and for the dashboard. */
 
-import { pathOfObject } from "../../../../api/api-path.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { deleteObject, findObject, mergePatch, readObject } from "../../../../api/requests/plain-objects.ts";
-import { isBoardClaim } from "../../../../api/rules/applications/board-claim.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { patch, type RequestSession } from "../../../../api/typed-requests.ts";
-import { selectedNodeAnnotation } from "../../../../api/volume-names.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { findSavedClaim } from "../../../backups/contract/backup-catalogue.ts";
-import { orderFromDirectory, waitForOrderedVolumes } from "../../../volumes/contract/claim-from-directory.ts";
-import { formatRestoreCommand } from "../../../volumes/contract/restore-command.ts";
-import { prepareReturn } from "../../../volumes/contract/return-directories.ts";
-import { isBoundAnnotation } from "../../../volumes/contract/volume-origin.ts";
+import { pathOfObject } from "#api/api-path.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { deleteObject, findObject, mergePatch, readObject } from "#api/requests/plain-objects.ts";
+import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { patch, type RequestSession } from "#api/typed-requests.ts";
+import { selectedNodeAnnotation } from "#api/volume-names.ts";
+import { findSavedClaim } from "#capabilities/backups/contract/backup-catalogue.ts";
+import { orderFromDirectory, waitForOrderedVolumes } from "#capabilities/volumes/contract/claim-from-directory.ts";
+import { formatRestoreCommand } from "#capabilities/volumes/contract/restore-command.ts";
+import { prepareReturn } from "#capabilities/volumes/contract/return-directories.ts";
+import { isBoundAnnotation } from "#capabilities/volumes/contract/volume-origin.ts";
+import { UsageError } from "#lib/errors.ts";
 import { deleteApplication, planDeletion } from "../deletion.ts";
 import { readFleetBackups } from "../fleet-backups.ts";
 import { listStolenValues } from "../stolen-values.ts";

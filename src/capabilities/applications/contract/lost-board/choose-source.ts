@@ -1,26 +1,26 @@
 /** Chooses where the data of a lost board's application comes from. It is never a mixture of copies and backups. */
 
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { shortDuration } from "../../../../api/printing.ts";
-import { list, type RequestSession } from "../../../../api/typed-requests.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { isWithin } from "../../../../lib/is-within.ts";
-import { describeLostChanges, listCompleteCopies } from "../../../../protocol/telemetry/data-losses.ts";
-import type { ClaimOverview } from "../../../../protocol/telemetry/overview.ts";
-import { type Backup, containsAllClaims } from "../../../backups/contract/backup-catalogue.ts";
-import { parsePathKey } from "../../../backups/contract/path-key.ts";
-import { describeNewerBackup } from "../../../backups/contract/restore/newer-backup.ts";
-import { opensEarlierBackups } from "../../../backups/contract/restore/open-earlier-backups.ts";
-import { prepareRestore } from "../../../backups/contract/restore/restore-group.ts";
-import { PinnedPodError, readVolumeAndBoard, requireMovable } from "../../../volumes/contract/claim-operations.ts";
-import { joinClaimNames, type PlacedClaim } from "../../../volumes/contract/claim-siblings.ts";
-import { getCopyPlan } from "../../../volumes/contract/copy-plan.ts";
-import { startClaimsEmpty } from "../../../volumes/contract/give-directories.ts";
-import { type PreparedPromotion, preparePromotion } from "../../../volumes/contract/prepare-promotion.ts";
-import { rankSuitableBoards } from "../../../volumes/contract/suited-boards.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { shortDuration } from "#api/printing.ts";
+import { list, type RequestSession } from "#api/typed-requests.ts";
+import { type Backup, containsAllClaims } from "#capabilities/backups/contract/backup-catalogue.ts";
+import { parsePathKey } from "#capabilities/backups/contract/path-key.ts";
+import { describeNewerBackup } from "#capabilities/backups/contract/restore/newer-backup.ts";
+import { opensEarlierBackups } from "#capabilities/backups/contract/restore/open-earlier-backups.ts";
+import { prepareRestore } from "#capabilities/backups/contract/restore/restore-group.ts";
+import { PinnedPodError, readVolumeAndBoard, requireMovable } from "#capabilities/volumes/contract/claim-operations.ts";
+import { joinClaimNames, type PlacedClaim } from "#capabilities/volumes/contract/claim-siblings.ts";
+import { getCopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { startClaimsEmpty } from "#capabilities/volumes/contract/give-directories.ts";
+import { type PreparedPromotion, preparePromotion } from "#capabilities/volumes/contract/prepare-promotion.ts";
+import { rankSuitableBoards } from "#capabilities/volumes/contract/suited-boards.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { isWithin } from "#lib/is-within.ts";
+import { describeLostChanges, listCompleteCopies } from "#protocol/telemetry/data-losses.ts";
+import type { ClaimOverview } from "#protocol/telemetry/overview.ts";
 import type { FleetBackups } from "../fleet-backups.ts";
 import type { LostApplication } from "./lost-applications.ts";
 

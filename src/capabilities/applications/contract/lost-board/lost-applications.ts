@@ -1,22 +1,22 @@
 /** Finds the data that was on a lost board, by application. */
 
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { isConditionTrue } from "../../../../api/meta/condition.ts";
-import { claimsOfPod } from "../../../../api/pod-claims.ts";
-import { nameApplication } from "../../../../api/rules/applications/application-name.ts";
-import { findPodTemplate, matchReadObjects } from "../../../../api/rules/applications/object-uses.ts";
-import { listApplications } from "../../../../api/rules/applications/read-applications.ts";
-import { readClaimTies } from "../../../../api/rules/applications/read-claim-ties.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import { list, type RequestSession } from "../../../../api/typed-requests.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { isTemporaryClaim } from "../../../backups/contract/claim-backup.ts";
-import type { PlacedClaim } from "../../../volumes/contract/claim-siblings.ts";
-import { writableHostPaths } from "../../../volumes/contract/host-paths.ts";
-import { dataMissingCondition } from "../../../volumes/contract/volume-names.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { nameApplication } from "#api/rules/applications/application-name.ts";
+import { findPodTemplate, matchReadObjects } from "#api/rules/applications/object-uses.ts";
+import { listApplications } from "#api/rules/applications/read-applications.ts";
+import { readClaimTies } from "#api/rules/applications/read-claim-ties.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { list, type RequestSession } from "#api/typed-requests.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { isTemporaryClaim } from "#capabilities/backups/contract/claim-backup.ts";
+import type { PlacedClaim } from "#capabilities/volumes/contract/claim-siblings.ts";
+import { writableHostPaths } from "#capabilities/volumes/contract/host-paths.ts";
+import { dataMissingCondition } from "#capabilities/volumes/contract/volume-names.ts";
 import { listDataFolders } from "../backup.ts";
 
 /** An application with data on the board. Applications that share a claim count as one. */

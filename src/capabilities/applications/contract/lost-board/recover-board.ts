@@ -1,14 +1,14 @@
 /** Lets all applications of a lost board go on elsewhere, for `bramble volume promote --board` and for the dashboard. */
 
-import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { claimsOfPod } from "../../../../api/pod-claims.ts";
-import { shortDuration } from "../../../../api/printing.ts";
-import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { shortDuration } from "#api/printing.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
 import {
   askEveryMs,
   describeBoardFault,
@@ -17,21 +17,21 @@ import {
   type RequestSession,
   read,
   requireReady,
-} from "../../../../api/typed-requests.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { Lazy } from "../../../../lib/lazy.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import { poll } from "../../../../lib/poll.ts";
-import { toShellWord } from "../../../../lib/quote-for-shell.ts";
-import type { Overview } from "../../../../protocol/telemetry/overview.ts";
-import { standbyResource } from "../../../sites/contract/standby.ts";
-import { readVolumeAndBoard } from "../../../volumes/contract/claim-operations.ts";
-import { deletePod } from "../../../volumes/contract/claim-pods.ts";
-import { joinClaimNames } from "../../../volumes/contract/claim-siblings.ts";
-import { writableHostPaths } from "../../../volumes/contract/host-paths.ts";
-import type { RecoveryChoice } from "../../../volumes/contract/volume-additions.ts";
-import { readOverview } from "../../../volumes/contract/volume-requests.ts";
+} from "#api/typed-requests.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { standbyResource } from "#capabilities/sites/contract/standby.ts";
+import { readVolumeAndBoard } from "#capabilities/volumes/contract/claim-operations.ts";
+import { deletePod } from "#capabilities/volumes/contract/claim-pods.ts";
+import { joinClaimNames } from "#capabilities/volumes/contract/claim-siblings.ts";
+import { writableHostPaths } from "#capabilities/volumes/contract/host-paths.ts";
+import type { RecoveryChoice } from "#capabilities/volumes/contract/volume-additions.ts";
+import { readOverview } from "#capabilities/volumes/contract/volume-requests.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { poll } from "#lib/poll.ts";
+import { toShellWord } from "#lib/quote-for-shell.ts";
+import type { Overview } from "#protocol/telemetry/overview.ts";
 import { type FleetBackups, readFleetBackups } from "../fleet-backups.ts";
 import {
   type DataSource,

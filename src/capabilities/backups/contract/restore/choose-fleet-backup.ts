@@ -1,8 +1,8 @@
 /** Finds the backup of a lost fleet in a repository that other fleets have written to. Pure. */
-import { formatTime } from "../../../../api/meta/time.ts";
-import { byteText } from "../../../../lib/byte-text.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { type Backup, chooseBackup, containsAllClaims, ownerTag, sortKeyMs } from "../backup-catalogue.ts";
 
 const dayMs = 24 * 3_600_000;

@@ -1,8 +1,8 @@
 /** Chooses the backup for a claim or a path, and the others that must come from the same one. Pure. */
-import { formatTime } from "../../../../api/meta/time.ts";
-import { byteText } from "../../../../lib/byte-text.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { OptionNeededError } from "../../../volumes/contract/claim-operations.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { OptionNeededError } from "#capabilities/volumes/contract/claim-operations.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { UsageError } from "#lib/errors.ts";
 import {
   type Backup,
   chooseBackup,

@@ -1,13 +1,13 @@
 /** Looks for data that a restore from a backup would pass over. */
-import { ApiError } from "../../../../api/api-error.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { find, list, type RequestSession } from "../../../../api/typed-requests.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import type { ClaimName } from "../../../volumes/contract/claim-groups.ts";
-import { hadDirectory } from "../../../volumes/contract/volume-creation.ts";
+import { ApiError } from "#api/api-error.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { find, list, type RequestSession } from "#api/typed-requests.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { ClaimName } from "#capabilities/volumes/contract/claim-groups.ts";
+import { hadDirectory } from "#capabilities/volumes/contract/volume-creation.ts";
 import { type Backup, findSavedClaim } from "../backup-catalogue.ts";
 import { describeNewerData } from "../newer-data.ts";
 

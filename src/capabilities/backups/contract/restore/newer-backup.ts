@@ -2,7 +2,7 @@
  * A group comes from the last backup that has all of it. While one of its boards is away, that backup gets older, although
  * the other members are saved every night. Only a person can choose between the two. Pure.
  */
-import { formatTime } from "../../../../api/meta/time.ts";
+import { formatTime } from "#api/meta/time.ts";
 import { type Backup, findSavedClaim } from "../backup-catalogue.ts";
 
 /** `history` is sorted newest first. Returns undefined unless one before `chosen` has data of a key. */

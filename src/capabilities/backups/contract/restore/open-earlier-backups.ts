@@ -1,7 +1,7 @@
 /** Lets a namespace that was created again get the data of the deleted one, or of another fleet (`contract/backups-since.ts`). */
-import { namespaceResource } from "../../../../api/kinds/namespace.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { find, patch, type RequestSession } from "../../../../api/typed-requests.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { find, patch, type RequestSession } from "#api/typed-requests.ts";
 import type { Backup } from "../backup-catalogue.ts";
 import {
   backupsOfFleetAnnotation,

@@ -1,13 +1,10 @@
 /** Asks the leader to replace the data of claims from a backup, and waits for the result. */
 
-import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
 import {
   annotate,
   askEveryMs,
@@ -17,15 +14,15 @@ import {
   read,
   requireReady,
   retryUntilVoterAnswers,
-} from "../../../../api/typed-requests.ts";
-import { boardLabel, holdAnnotation, selectedNodeAnnotation } from "../../../../api/volume-names.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { poll } from "../../../../lib/poll.ts";
-import { OptionNeededError, readVolumeOf, type VolumeFlags } from "../../../volumes/contract/claim-operations.ts";
-import { checkPods, listPodsUsingClaims } from "../../../volumes/contract/claim-pods.ts";
-import { requireNoTakeoverOn, requireReadablePlan } from "../../../volumes/contract/copy-plan.ts";
-import { runOperation } from "../../../volumes/contract/operations/run-operation.ts";
-import { restoredAnnotation, restoreFailureAnnotation } from "../../../volumes/contract/volume-names.ts";
+} from "#api/typed-requests.ts";
+import { boardLabel, holdAnnotation, selectedNodeAnnotation } from "#api/volume-names.ts";
+import { OptionNeededError, readVolumeOf, type VolumeFlags } from "#capabilities/volumes/contract/claim-operations.ts";
+import { checkPods, listPodsUsingClaims } from "#capabilities/volumes/contract/claim-pods.ts";
+import { requireNoTakeoverOn, requireReadablePlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { runOperation } from "#capabilities/volumes/contract/operations/run-operation.ts";
+import { restoredAnnotation, restoreFailureAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import type { RestoreRequest } from "../restoring.ts";
 import { findUnfinishedRestore } from "../restoring.ts";
 

@@ -1,9 +1,9 @@
 /** Asks the leader to restore paths of a board from a backup, and waits for the result. */
 
-import { ApiError } from "../../../../api/api-error.ts";
-import { isMirrorPod } from "../../../../api/kinds/mirror-pod.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isMirrorPod } from "#api/kinds/mirror-pod.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
 import {
   askEveryMs,
   list,
@@ -12,13 +12,13 @@ import {
   read,
   requireReady,
   retryUntilVoterAnswers,
-} from "../../../../api/typed-requests.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { isWithin } from "../../../../lib/is-within.ts";
-import { poll } from "../../../../lib/poll.ts";
-import { requireMovable, type VolumeFlags } from "../../../volumes/contract/claim-operations.ts";
-import { type BoardPath, findPodsMountingPath } from "../../../volumes/contract/host-paths.ts";
-import { UnknownOutcomeError } from "../../../volumes/contract/operations/follow-operation.ts";
+} from "#api/typed-requests.ts";
+import { requireMovable, type VolumeFlags } from "#capabilities/volumes/contract/claim-operations.ts";
+import { type BoardPath, findPodsMountingPath } from "#capabilities/volumes/contract/host-paths.ts";
+import { UnknownOutcomeError } from "#capabilities/volumes/contract/operations/follow-operation.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { isWithin } from "#lib/is-within.ts";
+import { poll } from "#lib/poll.ts";
 import { backupScheduleResource } from "../backup-schedule.ts";
 import {
   type PathRestoreRequest,

@@ -1,11 +1,11 @@
 /** Restores a claim's saved data into a new claim. No pod is stopped, and the present data is not touched. */
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { createUnlessExists, type RequestSession, requireReady } from "../../../../api/typed-requests.ts";
-import { boardLabel, selectedNodeAnnotation } from "../../../../api/volume-names.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import type { ClaimName } from "../../../volumes/contract/claim-groups.ts";
-import { OptionNeededError, readVolumeOf } from "../../../volumes/contract/claim-operations.ts";
-import { copiesAnnotation } from "../../../volumes/contract/copy-settings.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { createUnlessExists, type RequestSession, requireReady } from "#api/typed-requests.ts";
+import { boardLabel, selectedNodeAnnotation } from "#api/volume-names.ts";
+import type { ClaimName } from "#capabilities/volumes/contract/claim-groups.ts";
+import { OptionNeededError, readVolumeOf } from "#capabilities/volumes/contract/claim-operations.ts";
+import { copiesAnnotation } from "#capabilities/volumes/contract/copy-settings.ts";
+import { UsageError } from "#lib/errors.ts";
 import { formatBesideName, readRestoreRequest, restoreAnnotations } from "../restoring.ts";
 import type { RestoreChoice } from "./choose-restore.ts";
 import { allowBackup } from "./open-earlier-backups.ts";

@@ -4,28 +4,19 @@
  */
 
 import { z } from "zod";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import type { ClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
-import { readClaimTies } from "../../../../api/rules/applications/read-claim-ties.ts";
-import { type PlainObject, plainObjectSchema } from "../../../../api/rules/manifests/manifest-object.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
-import {
-  createUnlessExists,
-  find,
-  list,
-  type RequestSession,
-  retryUntilVoterAnswers,
-} from "../../../../api/typed-requests.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import type { ClaimName } from "../../../volumes/contract/claim-groups.ts";
-import { findManualVolumePaths } from "../../../volumes/contract/host-paths.ts";
-import { UnknownOutcomeError } from "../../../volumes/contract/operations/follow-operation.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import type { ClaimTies } from "#api/rules/applications/claim-ties.ts";
+import { readClaimTies } from "#api/rules/applications/read-claim-ties.ts";
+import { type PlainObject, plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { createUnlessExists, find, list, type RequestSession, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import type { ClaimName } from "#capabilities/volumes/contract/claim-groups.ts";
+import { findManualVolumePaths } from "#capabilities/volumes/contract/host-paths.ts";
+import { UnknownOutcomeError } from "#capabilities/volumes/contract/operations/follow-operation.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { backupObjectsPath } from "../backup-catalogue.ts";
 import { parsePathKey } from "../path-key.ts";
 import type { RestoreRequest } from "../restoring.ts";

@@ -1,20 +1,24 @@
 /** Decides which data a claim goes on with after a restore of the fleet (`docs/design/backups.md`). Pure. */
 
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { isReservedFor } from "../../../../api/rules/volumes/matching-volume.ts";
-import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { boardLabel, holdAnnotation } from "../../../../api/volume-names.ts";
-import { getCopyPlan } from "../../../volumes/contract/copy-plan.ts";
-import { readCopyReports } from "../../../volumes/contract/copy-report.ts";
-import { type DataInstance, listDataInstances, quoteCommandToUse } from "../../../volumes/contract/data-instances.ts";
-import { provisionedVolumeName } from "../../../volumes/contract/local-volume.ts";
-import { searchOwner } from "../../../volumes/contract/operations/claim-holds.ts";
-import { readHold } from "../../../volumes/contract/operations/released-holds.ts";
-import { isAhead, mayReplace, parsePosition, supersedes } from "../../../volumes/contract/position.ts";
-import { hadDirectory } from "../../../volumes/contract/volume-creation.ts";
-import { beginWithAnnotation } from "../../../volumes/contract/volume-names.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { isReservedFor } from "#api/rules/volumes/matching-volume.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { boardLabel, holdAnnotation } from "#api/volume-names.ts";
+import { getCopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { readCopyReports } from "#capabilities/volumes/contract/copy-report.ts";
+import {
+  type DataInstance,
+  listDataInstances,
+  quoteCommandToUse,
+} from "#capabilities/volumes/contract/data-instances.ts";
+import { provisionedVolumeName } from "#capabilities/volumes/contract/local-volume.ts";
+import { searchOwner } from "#capabilities/volumes/contract/operations/claim-holds.ts";
+import { readHold } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { isAhead, mayReplace, parsePosition, supersedes } from "#capabilities/volumes/contract/position.ts";
+import { hadDirectory } from "#capabilities/volumes/contract/volume-creation.ts";
+import { beginWithAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import {
   firstWaits,
   hasSearchReason,

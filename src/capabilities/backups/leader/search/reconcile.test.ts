@@ -5,23 +5,28 @@
 
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { administrator, type Loose, TestApi } from "../../../../../test/support/apiserver/test-api.ts";
-import { SimulatedBoards } from "../../../../../test/support/capabilities/backups/leader/simulated-boards.ts";
-import { ownFeatures } from "../../../../api/declared-features.ts";
-import type { Position } from "../../../../api/kinds/data-position.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
-import { localProvisioner } from "../../../../api/volume-names.ts";
-import { ApiClient } from "../../../../client/api-client.ts";
-import { SharedInformers } from "../../../../client/shared-informers.ts";
-import { runControllers } from "../../../../controllers/start-controllers.ts";
-import { silentLogger } from "../../../../lib/logger.ts";
-import { seededRandom } from "../../../../lib/random.ts";
-import type { Mutation } from "../../../../store/types.ts";
-import { copyPlanOrder, createInitialPlan } from "../../../volumes/contract/copy-plan.ts";
-import { beginChosenBranch, beginLineage, formatPosition, stepPosition } from "../../../volumes/contract/position.ts";
-import { findSearchOrder } from "../../../volumes/contract/search-order.ts";
-import { claimsController } from "../../../volumes/leader/claims/claims-reconcile.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { localProvisioner } from "#api/volume-names.ts";
+import { copyPlanOrder, createInitialPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import {
+  beginChosenBranch,
+  beginLineage,
+  formatPosition,
+  stepPosition,
+} from "#capabilities/volumes/contract/position.ts";
+import { findSearchOrder } from "#capabilities/volumes/contract/search-order.ts";
+import { claimsController } from "#capabilities/volumes/leader/claims/claims-reconcile.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import type { Mutation } from "#store/types.ts";
+import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { SimulatedBoards } from "#test/support/capabilities/backups/leader/simulated-boards.ts";
 import { buildStateTags, parseBackups } from "../../contract/backup-catalogue.ts";
 import { backupReader } from "../../contract/backup-reader.ts";
 import { backupScheduling, findSearchCondition } from "../../contract/data-search.ts";

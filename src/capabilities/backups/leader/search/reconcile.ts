@@ -1,35 +1,36 @@
 /** Gives each claim of a restored fleet its newest data, and then lets its pods start (`contract/data-search.ts`). */
 
-import { declaresFeature } from "../../../../api/declared-features.ts";
-import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { declaresFeature } from "#api/declared-features.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import { withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { copyPlanAnnotation, copyPlanOrder, createInitialPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { type DataInstance, quoteCommandToUse } from "#capabilities/volumes/contract/data-instances.ts";
+import { buildLocalVolume, provisionedVolumeName } from "#capabilities/volumes/contract/local-volume.ts";
+import { buildHoldPatch } from "#capabilities/volumes/contract/operations/claim-holds.ts";
+import { findSearchOrder } from "#capabilities/volumes/contract/search-order.ts";
 import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
-import { withCondition } from "../../../../api/meta/condition.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
-import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { StatusWriter } from "../../../../controllers/status-writer.ts";
-import { unreachable } from "../../../../lib/assert.ts";
-import { Stopwatch } from "../../../../lib/stopwatch.ts";
-import { copyPlanAnnotation, copyPlanOrder, createInitialPlan } from "../../../volumes/contract/copy-plan.ts";
-import { type DataInstance, quoteCommandToUse } from "../../../volumes/contract/data-instances.ts";
-import { buildLocalVolume, provisionedVolumeName } from "../../../volumes/contract/local-volume.ts";
-import { buildHoldPatch } from "../../../volumes/contract/operations/claim-holds.ts";
-import { findSearchOrder } from "../../../volumes/contract/search-order.ts";
-import { beginWithAnnotation, createdAnnotation, dataSearchCondition } from "../../../volumes/contract/volume-names.ts";
-import { volumeReportOf } from "../../../volumes/contract/volume-report.ts";
+  beginWithAnnotation,
+  createdAnnotation,
+  dataSearchCondition,
+} from "#capabilities/volumes/contract/volume-names.ts";
+import { volumeReportOf } from "#capabilities/volumes/contract/volume-report.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
+import { unreachable } from "#lib/assert.ts";
+import { Stopwatch } from "#lib/stopwatch.ts";
 import {
   buildSearchCondition,
   findSearchCondition,

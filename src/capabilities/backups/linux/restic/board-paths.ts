@@ -1,11 +1,11 @@
 /** Resolves the paths of this board that are in backups, and replaces their content. */
 import { chmod, chown, lstat, mkdir, readdir, readFile, realpath, rename } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
-import { ignoreMissing } from "../../../../lib/errors.ts";
-import { boardMounts } from "../../../../platform/host/volumes/board-mounts.ts";
-import { mountsBelow, parseMountTable } from "../../../../platform/host/volumes/mount-table.ts";
-import { removeTree } from "../../../../platform/host/volumes/remove-tree.ts";
-import { syncDirectory } from "../../../../platform/host/write-durably.ts";
+import { ignoreMissing } from "#lib/errors.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
+import { mountsBelow, parseMountTable } from "#platform/host/volumes/mount-table.ts";
+import { removeTree } from "#platform/host/volumes/remove-tree.ts";
+import { syncDirectory } from "#platform/host/write-durably.ts";
 import { BackupError } from "../../contract/backup-jobs.ts";
 
 export interface ChosenPath {

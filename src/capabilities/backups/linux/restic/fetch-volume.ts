@@ -1,8 +1,8 @@
 /** Reads a claim's snapshot out of a repository. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { classifyVersion } from "../../../../doctor/programs.ts";
-import { runLongCommand } from "../../../../platform/host/run-command.ts";
+import { classifyVersion } from "#doctor/programs.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
 import { BackupError } from "../../contract/backup-jobs.ts";
 import type { Restic } from "./restic.ts";
 

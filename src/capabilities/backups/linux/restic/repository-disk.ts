@@ -1,8 +1,8 @@
 /** Whether a directory of this board may hold a repository. */
 import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { ignoreMissing } from "../../../../lib/errors.ts";
-import { boardMounts } from "../../../../platform/host/volumes/board-mounts.ts";
+import { ignoreMissing } from "#lib/errors.ts";
+import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** Turns a repository's address and credentials into restic's settings. No credential is on a command line. */
 import { join } from "node:path";
-import { isolatedSsh } from "../../../../platform/host/isolated-ssh.ts";
+import { isolatedSsh } from "#platform/host/isolated-ssh.ts";
 import type { Repository } from "../../contract/backup-jobs.ts";
 import { parseRepository } from "../../contract/repository-address.ts";
 

@@ -3,8 +3,8 @@
  * with 1, so their messages are matched.
  */
 import { z } from "zod";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import { jsonAs, parseJsonOrUndefined } from "../../../../lib/parse-json.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { jsonAs, parseJsonOrUndefined } from "#lib/parse-json.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 
 export interface ResticExit {

@@ -5,9 +5,9 @@ import { chownSync, linkSync, mkdirSync, mkdtempSync, readFileSync, rmSync, syml
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { fillDisk } from "../../../../../test/support/fill-disk.ts";
-import { startSshServer } from "../../../../../test/support/ssh-server.ts";
-import type { WhilePaused } from "../../../volumes/contract/volume-access.ts";
+import type { WhilePaused } from "#capabilities/volumes/contract/volume-access.ts";
+import { fillDisk } from "#test/support/fill-disk.ts";
+import { startSshServer } from "#test/support/ssh-server.ts";
 import { shortId } from "../../contract/backup-catalogue.ts";
 import type { Repository } from "../../contract/backup-jobs.ts";
 import { fetchVolume } from "./fetch-volume.ts";

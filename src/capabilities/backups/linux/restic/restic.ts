@@ -3,10 +3,10 @@
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { join } from "node:path";
-import { finishProcess, startProcess } from "../../../../platform/host/child-process.ts";
-import { installProgram } from "../../../../platform/host/install-program.ts";
-import { proxyEnvironment } from "../../../../platform/host/proxy-environment.ts";
-import { isInstalled, searchPath } from "../../../../platform/host/run-command.ts";
+import { finishProcess, startProcess } from "#platform/host/child-process.ts";
+import { installProgram } from "#platform/host/install-program.ts";
+import { proxyEnvironment } from "#platform/host/proxy-environment.ts";
+import { isInstalled, searchPath } from "#platform/host/run-command.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 import { buildResticAccess, type ResticAccess } from "./restic-access.ts";
 import { explainResticFailure, isRetryPointless } from "./restic-failure.ts";

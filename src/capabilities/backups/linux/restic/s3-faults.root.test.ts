@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { type S3Server, startS3Server } from "../../../../../test/support/s3-server.ts";
+import { type S3Server, startS3Server } from "#test/support/s3-server.ts";
 import { checkRepository, forgetSnapshots, listSnapshots, openRepository } from "./repository-work.ts";
 import { Restic, removeScratchDirectories } from "./restic.ts";
 import { saveVolume } from "./save-volume.ts";

@@ -8,8 +8,8 @@ import { mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { hasErrorCode, ignoreCodes } from "../../../../lib/errors.ts";
-import { syncDirectory } from "../../../../platform/host/write-durably.ts";
+import { hasErrorCode, ignoreCodes } from "#lib/errors.ts";
+import { syncDirectory } from "#platform/host/write-durably.ts";
 
 /** This much space stays free, because removing old backups has to write, too. */
 const reservedBytes = 32 * 1024 * 1024;

@@ -1,21 +1,16 @@
 /** The topic and the problems of BoardJobs, from an API server in this process. */
 import { expect, it, onTestFinished } from "vitest";
-import { administrator, TestApi } from "../../../../../test/support/apiserver/test-api.ts";
-import {
-  jobsPath,
-  makeJob,
-  makeReport,
-  makeRun,
-} from "../../../../../test/support/capabilities/board-jobs/sample-results.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { runtimeTimeZone } from "../../../../api/rules/cron-job/time-zone.ts";
-import { ApiClient } from "../../../../client/api-client.ts";
-import { SharedInformers } from "../../../../client/shared-informers.ts";
-import { silentLogger } from "../../../../lib/logger.ts";
-import { seededRandom } from "../../../../lib/random.ts";
-import { boardJobTelemetrySchema } from "../../../../protocol/telemetry/board-job-telemetry.ts";
-import { Findings } from "../../../../telemetry/attention/trouble.ts";
-import { Telemetry } from "../../../../telemetry/telemetry.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { boardJobTelemetrySchema } from "#protocol/telemetry/board-job-telemetry.ts";
+import { Findings } from "#telemetry/attention/trouble.ts";
+import { Telemetry } from "#telemetry/telemetry.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { jobsPath, makeJob, makeReport, makeRun } from "#test/support/capabilities/board-jobs/sample-results.ts";
 import { boardJobResource } from "../../contract/board-job.ts";
 import type { BoardGroup } from "../../contract/board-job-status.ts";
 import type { HeldReports } from "../../contract/run-table.ts";

@@ -1,8 +1,8 @@
 /** Adds each BoardJob's topic, and its problems. */
-import { objectKey } from "../../../../client/object-cache.ts";
-import type { TelemetryTopic } from "../../../../protocol/telemetry/topics.ts";
-import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
-import { namespacedName } from "../../../../telemetry/topics/topic-of.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { TelemetryTopic } from "#protocol/telemetry/topics.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
+import { namespacedName } from "#telemetry/topics/topic-of.ts";
 import { type BoardJob, boardJobResource } from "../../contract/board-job.ts";
 import { buildRunTable, type HeldReports } from "../../contract/run-table.ts";
 import { findJobTroubles } from "./job-troubles.ts";

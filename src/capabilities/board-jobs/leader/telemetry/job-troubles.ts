@@ -1,8 +1,8 @@
 /** The problems of a BoardJob: one for all boards that have it. They come from the status, so they outlast an election. Pure. */
-import { parseTime } from "../../../../api/meta/time.ts";
-import { formatBoardNames } from "../../../../lib/board-names.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import type { Findings, Trouble } from "../../../../telemetry/attention/trouble.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { Findings, Trouble } from "#telemetry/attention/trouble.ts";
 import type { BoardJob } from "../../contract/board-job.ts";
 import { type BoardState, listBoardsIn } from "../../contract/board-job-status.ts";
 

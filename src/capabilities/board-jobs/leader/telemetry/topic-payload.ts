@@ -1,5 +1,5 @@
 /** The public topic of a BoardJob, whose size does not grow beyond a limit with the fleet. Pure. */
-import type { BoardJobTelemetry } from "../../../../protocol/telemetry/board-job-telemetry.ts";
+import type { BoardJobTelemetry } from "#protocol/telemetry/board-job-telemetry.ts";
 import type { BoardJob } from "../../contract/board-job.ts";
 import type { Run } from "../../contract/run.ts";
 import type { RunRow } from "../../contract/run-table.ts";

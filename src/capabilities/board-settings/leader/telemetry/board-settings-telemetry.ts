@@ -1,5 +1,5 @@
 /** Adds the problems of BoardSettings. */
-import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 import { boardSettingsResource } from "../../contract/board-settings.ts";
 import { findSettingsTroubles } from "./settings-troubles.ts";
 

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
+import { Findings } from "#telemetry/attention/trouble.ts";
 import {
   makeGroup,
   makeHaltedStatus,
   makeSettings,
-} from "../../../../../test/support/capabilities/board-settings/sample-settings.ts";
-import { Findings } from "../../../../telemetry/attention/trouble.ts";
+} from "#test/support/capabilities/board-settings/sample-settings.ts";
 import { boardSettingsResource } from "../../contract/board-settings.ts";
 import type { BoardSettingsStatus, BoardState } from "../../contract/board-settings-status.ts";
 import { findSettingsTroubles } from "./settings-troubles.ts";

@@ -1,8 +1,9 @@
 /** The problems of a BoardSettings: one for all boards that have it. They come from the status, which has no password. Pure. */
-import { formatBoardNames } from "../../../../lib/board-names.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import type { Findings, Trouble } from "../../../../telemetry/attention/trouble.ts";
-import { pausedAnnotation } from "../../../rollouts/contract/annotations.ts";
+
+import { pausedAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { Findings, Trouble } from "#telemetry/attention/trouble.ts";
 import { anotherTryCommand } from "../../contract/another-try.ts";
 import type { BoardSettings } from "../../contract/board-settings.ts";
 import { type BoardState, listBoardsIn } from "../../contract/board-settings-status.ts";

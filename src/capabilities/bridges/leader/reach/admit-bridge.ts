@@ -1,11 +1,11 @@
 /** Lets a bridge's boards through the NetworkPolicies of a destination that admits the pods of the bridge's namespace. */
-import type { NetworkPolicy } from "../../../../api/kinds/networking/network-policy.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { Service } from "../../../../api/kinds/service.ts";
-import { podIsolation } from "../../../../api/rules/network-policy/pod-isolation.ts";
-import { selectsPod } from "../../../../api/services/service-endpoint.ts";
-import { buildReducedObject } from "../../../../boards/fleet-part/reductions.ts";
-import type { SliceObject } from "../../../../protocol/board-link.ts";
+import type { NetworkPolicy } from "#api/kinds/networking/network-policy.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { podIsolation } from "#api/rules/network-policy/pod-isolation.ts";
+import { selectsPod } from "#api/services/service-endpoint.ts";
+import { buildReducedObject } from "#boards/fleet-part/reductions.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { parseDestinationAddress } from "../../contract/destination-address.ts";
 import type { MqttBridge } from "../../contract/mqtt-bridge.ts";
 import { findTargetPort } from "./plan.ts";

@@ -4,23 +4,23 @@
  * because the namespace's users can choose them. Pure.
  */
 
-import { findNamedPort } from "../../../../api/kinds/named-port.ts";
-import type { NetworkPolicy } from "../../../../api/kinds/networking/network-policy.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
-import type { Service } from "../../../../api/kinds/service.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
+import { findNamedPort } from "#api/kinds/named-port.ts";
+import type { NetworkPolicy } from "#api/kinds/networking/network-policy.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { controllerOf } from "#api/meta/owner.ts";
 import {
   type AddressBlock,
   type AllowedTraffic,
   podIsolation,
   trafficAllowedBy,
-} from "../../../../api/rules/network-policy/pod-isolation.ts";
-import { collectAllPeers, describePeer } from "../../../../api/rules/network-policy/policy-peers.ts";
-import { type Labels, matchesLabelSelector } from "../../../../api/selectors/label-selector.ts";
-import { clusterDomain } from "../../../../api/services/cluster-dns.ts";
-import { selectsPod } from "../../../../api/services/service-endpoint.ts";
-import { contains, overlaps, parsePrefix } from "../../../../lib/ipv4.ts";
+} from "#api/rules/network-policy/pod-isolation.ts";
+import { collectAllPeers, describePeer } from "#api/rules/network-policy/policy-peers.ts";
+import { type Labels, matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { clusterDomain } from "#api/services/cluster-dns.ts";
+import { selectsPod } from "#api/services/service-endpoint.ts";
+import { contains, overlaps, parsePrefix } from "#lib/ipv4.ts";
 import { parseDestinationAddress } from "../../contract/destination-address.ts";
 import { type CheckedDestination, type MqttBridge, mqttBridgeResource } from "../../contract/mqtt-bridge.ts";
 

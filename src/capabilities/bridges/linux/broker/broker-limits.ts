@@ -1,6 +1,6 @@
 /** The limits of a bridge's local broker. When a shared limit is reached, the pod that uses the most loses first. */
 
-import { lifetimes } from "../../../../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { defaultMessageBytesMax } from "../../board/forwarder.ts";
 
 const mebibyte = 2 ** 20;

@@ -1,6 +1,6 @@
 /** Converts the retained messages, the lasting sessions and the last wills of a local broker to JSON, and back. */
 import { z } from "zod";
-import { jsonAs } from "../../../../lib/parse-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import type { LocalBroker } from "./local-broker.ts";
 import { parseProperties, type RoutedMessage, readCurrentProperties, toRoutedMessage } from "./routed-message.ts";
 

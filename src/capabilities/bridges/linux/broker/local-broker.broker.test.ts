@@ -5,9 +5,9 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import {
   PacketClient,
   type PacketClientOptions,
-} from "../../../../../test/support/capabilities/bridges/linux/broker/packet-client.ts";
-import { eventually } from "../../../../../test/support/lib/eventually.ts";
-import { VirtualClock } from "../../../../../test/support/lib/virtual-clock.ts";
+} from "#test/support/capabilities/bridges/linux/broker/packet-client.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import type { BridgeMessage } from "../../board/forwarder.ts";
 import { computeSizeLimits, offlineSessionsMax, podConnectionsMax, unreleasedMax } from "./broker-limits.ts";
 import { LocalBroker } from "./local-broker.ts";

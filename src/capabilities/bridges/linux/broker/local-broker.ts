@@ -3,8 +3,8 @@
  * message never waits for a subscriber, so a slow one delays nobody else.
  */
 import type { QoS } from "mqtt-packet";
-import type { Clock } from "../../../../lib/clock.ts";
-import type { Subscription } from "../../../../platform/mqtt/server/client-connection.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Subscription } from "#platform/mqtt/server/client-connection.ts";
 import { type BridgeMessage, type Forwarder, MessageTooLargeError } from "../../board/forwarder.ts";
 import { computeSizeLimits, offlineSessionsMax, type SizeLimits } from "./broker-limits.ts";
 import { type ClientWill, OrphanedWills } from "./orphaned-wills.ts";

@@ -3,13 +3,13 @@ import { cp, mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { silentLogger } from "#lib/logger.ts";
 import {
   PacketClient,
   type PacketClientOptions,
-} from "../../../../../test/support/capabilities/bridges/linux/broker/packet-client.ts";
-import { passTime } from "../../../../../test/support/lib/pass-time.ts";
-import { VirtualClock } from "../../../../../test/support/lib/virtual-clock.ts";
-import { silentLogger } from "../../../../lib/logger.ts";
+} from "#test/support/capabilities/bridges/linux/broker/packet-client.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { openBridge } from "../open-bridge.ts";
 import { returnMsMax } from "./broker-state.ts";
 

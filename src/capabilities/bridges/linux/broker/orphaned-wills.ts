@@ -2,7 +2,7 @@
  * The last wills of the clients that were connected when the broker stopped. Such a client has usually done nothing
  * wrong, so its will is published only if it does not come back.
  */
-import type { Clock } from "../../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { BridgeMessage } from "../../board/forwarder.ts";
 
 export interface LastWill {

@@ -1,6 +1,6 @@
 /** The messages on their way to one session, with the acknowledgements of qualities 1 and 2 (MQTT 5 §4.3). */
 import type { Packet, QoS } from "mqtt-packet";
-import type { Clock } from "../../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { inFlightMax } from "./broker-limits.ts";
 import { PodShares } from "./pod-shares.ts";
 import { type RoutedMessage, readCurrentProperties } from "./routed-message.ts";

@@ -1,13 +1,9 @@
 /** The local broker's end of a pod's MQTT connection. A message is acknowledged only when the forwarder has stored it. */
 import type { Socket } from "node:net";
 import type { IConnectPacket, IDisconnectPacket, IPublishPacket, Packet } from "mqtt-packet";
-import type { Clock } from "../../../../lib/clock.ts";
-import {
-  ClientConnection,
-  type ConnectRequest,
-  type Subscription,
-} from "../../../../platform/mqtt/server/client-connection.ts";
-import { type Explanation, type Reason, reasonCodes } from "../../../../platform/mqtt/server/reasons.ts";
+import type { Clock } from "#lib/clock.ts";
+import { ClientConnection, type ConnectRequest, type Subscription } from "#platform/mqtt/server/client-connection.ts";
+import { type Explanation, type Reason, reasonCodes } from "#platform/mqtt/server/reasons.ts";
 import { type BridgeMessage, defaultMessageBytesMax } from "../../board/forwarder.ts";
 import {
   clientIdLengthMax,

@@ -1,8 +1,8 @@
 /** Accepts the connections of the pods that may use a local broker, within the limits of each pod. */
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
-import type { Clock } from "../../../../lib/clock.ts";
-import { hasErrorCode } from "../../../../lib/errors.ts";
+import type { Clock } from "#lib/clock.ts";
+import { hasErrorCode } from "#lib/errors.ts";
 import type { LoopShare } from "../../board/loop-share.ts";
 import { podConnectionsMax } from "./broker-limits.ts";
 import type { BrokerProblem, LocalBroker } from "./local-broker.ts";

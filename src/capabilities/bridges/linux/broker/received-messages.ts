@@ -1,7 +1,7 @@
 /** Remembers the messages of quality 2 that a client may repeat, so that each is delivered once (MQTT 5 §4.3.3). */
 import { crc32 } from "node:zlib";
-import type { Clock } from "../../../../lib/clock.ts";
-import { forgetOldest } from "../../../../lib/forget-oldest.ts";
+import type { Clock } from "#lib/clock.ts";
+import { forgetOldest } from "#lib/forget-oldest.ts";
 import type { BridgeMessage } from "../../board/forwarder.ts";
 import { offlineSessionsMax, unreleasedMax } from "./broker-limits.ts";
 

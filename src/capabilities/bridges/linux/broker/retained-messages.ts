@@ -1,5 +1,5 @@
 /** The retained messages of a local broker. Beyond the limit, the pod that has the most loses its oldest. */
-import { fnv1a } from "../../../../lib/fnv.ts";
+import { fnv1a } from "#lib/fnv.ts";
 import { PodShares } from "./pod-shares.ts";
 import { matchesFilter, type RoutedMessage } from "./routed-message.ts";
 

@@ -1,6 +1,6 @@
 /** A message inside the local broker, and the rules for its topic and properties. */
 import { z } from "zod";
-import { filtersOverlap, parseTopicFilter } from "../../../../protocol/telemetry/topic-filter.ts";
+import { filtersOverlap, parseTopicFilter } from "#protocol/telemetry/topic-filter.ts";
 import type { BridgeMessage, MessageProperties } from "../../board/forwarder.ts";
 
 /** The sender of the messages that come from the destination. No pod has a name with a space. */

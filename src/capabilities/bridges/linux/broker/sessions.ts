@@ -1,6 +1,6 @@
 /** The sessions of a local broker: their beginning, their clients, their last wills and their end (MQTT 5 §4.1). */
-import type { Clock } from "../../../../lib/clock.ts";
-import type { Explanation } from "../../../../platform/mqtt/server/reasons.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Explanation } from "#platform/mqtt/server/reasons.ts";
 import type { BridgeMessage } from "../../board/forwarder.ts";
 import { offlineSessionsMax } from "./broker-limits.ts";
 import type { ClientWill, LastWill } from "./orphaned-wills.ts";

@@ -4,9 +4,9 @@
  */
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import type { Clock } from "../../../../lib/clock.ts";
-import { hasErrorCode } from "../../../../lib/errors.ts";
-import { writeDurably } from "../../../../platform/host/write-durably.ts";
+import type { Clock } from "#lib/clock.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { writeDurably } from "#platform/host/write-durably.ts";
 
 /** The budget grows by one byte in each millisecond, up to this size. */
 const budgetBytesMax = 2 ** 20;

@@ -1,5 +1,5 @@
 /** The subscriptions of one session. */
-import type { Subscription } from "../../../../platform/mqtt/server/client-connection.ts";
+import type { Subscription } from "#platform/mqtt/server/client-connection.ts";
 import { weighFilter } from "./broker-limits.ts";
 import { matchesFilter, type RoutedMessage } from "./routed-message.ts";
 

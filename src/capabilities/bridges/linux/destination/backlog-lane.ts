@@ -1,6 +1,6 @@
 /** The backlog as a lane. It moves failed messages to the parked ones, and remembers which classes of messages fail. */
-import type { Clock } from "../../../../lib/clock.ts";
-import { forgetOldest } from "../../../../lib/forget-oldest.ts";
+import type { Clock } from "#lib/clock.ts";
+import { forgetOldest } from "#lib/forget-oldest.ts";
 import { type Failure, isPlainRefusal, noReason } from "../../board/failure-codes.ts";
 import { classifyMessage } from "../../board/setbacks.ts";
 import type { StoredMessage } from "../../board/stored-group.ts";

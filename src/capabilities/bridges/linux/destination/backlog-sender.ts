@@ -1,5 +1,5 @@
 /** Sends the backlog and the parked messages over one connection, in turns and at the allowed pace. */
-import { withDiskRemedy } from "../../../../lib/disk-faults.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
 import { BacklogForecast } from "../../board/backlog-forecast.ts";
 import { Deadline } from "../../board/deadline.ts";
 import { type Failure, firstErrorCode, isLimit, isRefusal, noReason, tooLarge } from "../../board/failure-codes.ts";

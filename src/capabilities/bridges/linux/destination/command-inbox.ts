@@ -2,7 +2,7 @@
  * Passes commands to the pods. A command without a subscriber waits on the disk, because its pod may be restarting, and
  * the destination does not send it again.
  */
-import { Semaphore } from "../../../../lib/semaphore.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import type { ArrivalClock } from "../../board/arrival-clock.ts";
 import { type BridgeMessage, defaultMessageBytesMax, type ForwarderSettings } from "../../board/forwarder.ts";
 import type { StoredMessage } from "../../board/stored-group.ts";

@@ -1,9 +1,9 @@
 /** Turns the destination's messages on the topics of `receive` into commands for the pods. */
 import { crc32 } from "node:zlib";
 import type { IPublishPacket } from "mqtt-packet";
-import type { Clock } from "../../../../lib/clock.ts";
-import { withDiskRemedy } from "../../../../lib/disk-faults.ts";
-import { forgetOldest } from "../../../../lib/forget-oldest.ts";
+import type { Clock } from "#lib/clock.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import { forgetOldest } from "#lib/forget-oldest.ts";
 import type { ErrorRecord } from "../../board/error-record.ts";
 import {
   type BridgeMessage,

@@ -1,5 +1,5 @@
 /** The reasons for which a connection to the destination ends, and the texts for MQTT's reason codes. */
-import { toConnectionError } from "../../../../platform/host/network/connect-options.ts";
+import { toConnectionError } from "#platform/host/network/connect-options.ts";
 import { describeCode, formatCode } from "../../board/failure-codes.ts";
 import type { Destination } from "../../board/forwarder.ts";
 

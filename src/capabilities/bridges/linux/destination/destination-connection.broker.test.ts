@@ -2,8 +2,8 @@
 import { connect } from "node:net";
 import { connectAsync } from "mqtt";
 import { expect, it, onTestFinished } from "vitest";
-import { Mosquitto } from "../../../../../test/support/platform/mqtt/mosquitto.ts";
-import { systemClock } from "../../../../platform/host/system-clock.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { Mosquitto } from "#test/support/platform/mqtt/mosquitto.ts";
 import { ConnectionEnd } from "./connection-end.ts";
 import { DestinationConnection } from "./destination-connection.ts";
 

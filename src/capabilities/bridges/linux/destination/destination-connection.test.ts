@@ -1,7 +1,7 @@
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { VirtualClock } from "../../../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { DestinationConnection } from "./destination-connection.ts";
 
 it.each([true, false])("ends only if acknowledgements pile up (the destination reads them: %s)", async (isReading) => {

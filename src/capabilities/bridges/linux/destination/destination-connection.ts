@@ -2,7 +2,7 @@
  * One MQTT connection to the destination, from CONNECT to its end. It repeats nothing and queues nothing: the backlog
  * is on the disk. docs/decisions/bridge-client.md has the measurements that speak against mqtt.js here.
  */
-import "../../../../platform/mqtt/packet-numbers.ts";
+import "#platform/mqtt/packet-numbers.ts";
 import type { Duplex } from "node:stream";
 import {
   generate,
@@ -12,8 +12,8 @@ import {
   type Packet,
   parser,
 } from "mqtt-packet";
-import type { Clock } from "../../../../lib/clock.ts";
-import { messageOf } from "../../../../lib/errors.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
 import { Deadline } from "../../board/deadline.ts";
 import { type Destination, defaultMessageBytesMax } from "../../board/forwarder.ts";
 import { ConnectionEnd, explainFailure, explainRefusedConnection } from "./connection-end.ts";

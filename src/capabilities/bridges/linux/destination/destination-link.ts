@@ -1,8 +1,8 @@
 /** Keeps a bridge connected to one destination: chooses the version of MQTT, and connects again after each failure. */
 
-import { backoffMs } from "../../../../lib/backoff.ts";
-import { delay, endsWithin } from "../../../../lib/clock.ts";
-import { lifetimes } from "../../../../lib/lifetimes.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import { delay, endsWithin } from "#lib/clock.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import type { Destination } from "../../board/forwarder.ts";
 import { BacklogSender, type SenderOptions } from "./backlog-sender.ts";
 import type { CommandReceiver } from "./command-receiver.ts";

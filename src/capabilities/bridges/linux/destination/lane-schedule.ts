@@ -5,9 +5,9 @@
  * was accepted since a message was parked for no known reason, the destination may be failing as a whole. Then the oldest
  * parked message is tried before each attempt of the backlog, so that the order is kept when the destination recovers.
  */
-import { doublingMs } from "../../../../lib/backoff.ts";
-import type { Clock } from "../../../../lib/clock.ts";
-import type { Random } from "../../../../lib/random.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Random } from "#lib/random.ts";
 import { type Failure, isRefusal } from "../../board/failure-codes.ts";
 import type { StoredMessage } from "../../board/stored-group.ts";
 import type { MessageQueue } from "../queue/message-queue.ts";

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { OlderBroker } from "../../../../../test/support/capabilities/bridges/older-broker.ts";
-import { TestForwarder } from "../../../../../test/support/capabilities/bridges/test-forwarder.ts";
-import { noDrops } from "../../../../protocol/telemetry/bridge-figures.ts";
+import { noDrops } from "#protocol/telemetry/bridge-figures.ts";
+import { OlderBroker } from "#test/support/capabilities/bridges/older-broker.ts";
+import { TestForwarder } from "#test/support/capabilities/bridges/test-forwarder.ts";
 
 const bothWays = { send: [{ topic: "state/#", prefix: "farm/" }], receive: [{ topic: "state/#", prefix: "farm/" }] };
 const count = (length: number) => Array.from({ length }, (_, index) => String(index));

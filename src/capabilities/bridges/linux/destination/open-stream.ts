@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { connect as connectTcp, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { checkServerIdentity, connect as connectTls, createSecureContext, type SecureContext } from "node:tls";
-import type { Endpoint } from "../../../../lib/endpoint.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { untilAborted } from "../../../../lib/until-aborted.ts";
-import { toSocketOptions } from "../../../../platform/host/network/connect-options.ts";
+import type { Endpoint } from "#lib/endpoint.ts";
+import { messageOf } from "#lib/errors.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
+import { toSocketOptions } from "#platform/host/network/connect-options.ts";
 import type { Destination } from "../../board/forwarder.ts";
 
 /** Returns the address to connect to. Throws, with the cause and its remedy, if the bridge may not reach the host. */

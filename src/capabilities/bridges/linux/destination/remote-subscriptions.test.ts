@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { generate } from "mqtt-packet";
 import { expect, it, onTestFinished } from "vitest";
-import { OlderBroker } from "../../../../../test/support/capabilities/bridges/older-broker.ts";
-import { TestForwarder } from "../../../../../test/support/capabilities/bridges/test-forwarder.ts";
+import { OlderBroker } from "#test/support/capabilities/bridges/older-broker.ts";
+import { TestForwarder } from "#test/support/capabilities/bridges/test-forwarder.ts";
 
 const patiently = { timeout: 30_000 };
 const count = (length: number) => Array.from({ length }, (_, index) => String(index));

@@ -2,8 +2,8 @@
  * Keeps the subscriptions of `receive` at one destination. Each request has one filter, and waits for the one before:
  * destinations limit the filters of a request, and some refuse a filter by closing the connection.
  */
-import type { Clock } from "../../../../lib/clock.ts";
-import { Semaphore } from "../../../../lib/semaphore.ts";
+import type { Clock } from "#lib/clock.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import { Deadline } from "../../board/deadline.ts";
 import type { ErrorRecord } from "../../board/error-record.ts";
 import { FailedRequests } from "../../board/failed-requests.ts";

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
-import { VirtualClock } from "../../../../../test/support/lib/virtual-clock.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { toRoutedMessage } from "../broker/routed-message.ts";
 import { RetainedRepeater } from "./retained-repeater.ts";
 

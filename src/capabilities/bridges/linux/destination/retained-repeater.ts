@@ -2,7 +2,7 @@
  * Sends the pods' retained messages again to a destination that has lost its state, which a missing session shows. They
  * go through the backlog, so they keep its order and its pace.
  */
-import { type Clock, delay } from "../../../../lib/clock.ts";
+import { type Clock, delay } from "#lib/clock.ts";
 import type { BridgeMessage, ForwarderSettings } from "../../board/forwarder.ts";
 import { findRoute } from "../../board/routes.ts";
 import { fromDestination, type RoutedMessage, readCurrentProperties } from "../broker/routed-message.ts";

@@ -2,7 +2,7 @@
  * One pass through the parked messages, oldest first. It writes nothing while all of them fail. Of a class that keeps
  * failing it tries only a random few, so that a round costs little traffic and few connections.
  */
-import type { Random } from "../../../../lib/random.ts";
+import type { Random } from "#lib/random.ts";
 import { type Failure, isPlainRefusal, noReason } from "../../board/failure-codes.ts";
 import { classifyMessage } from "../../board/setbacks.ts";
 import type { StoredMessage } from "../../board/stored-group.ts";

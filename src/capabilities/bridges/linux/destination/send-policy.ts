@@ -1,5 +1,5 @@
 /** Draws the conclusions from a destination's answers: slow down, repeat or park. It outlasts the connections. */
-import { doublingMs } from "../../../../lib/backoff.ts";
+import { doublingMs } from "#lib/backoff.ts";
 import type { ErrorRecord } from "../../board/error-record.ts";
 import { describeFailure, type Failure, isLimit, isPlainRefusal } from "../../board/failure-codes.ts";
 import type { ForwarderSettings } from "../../board/forwarder.ts";

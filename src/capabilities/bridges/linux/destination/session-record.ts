@@ -1,12 +1,12 @@
 /** Records on the disk what a bridge knows of its session at the destination, which holds the commands of an outage. */
 import { join } from "node:path";
 import { z } from "zod";
-import { formatTime } from "../../../../api/meta/time.ts";
-import type { Clock } from "../../../../lib/clock.ts";
-import { withDiskRemedy } from "../../../../lib/disk-faults.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
-import { type BridgeSession, bridgeSessionSchema } from "../../../../protocol/telemetry/bridge-figures.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { Clock } from "#lib/clock.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { type BridgeSession, bridgeSessionSchema } from "#protocol/telemetry/bridge-figures.ts";
 import type { ErrorRecord } from "../../board/error-record.ts";
 import type { Destination } from "../../board/forwarder.ts";
 import type { ForwarderPorts } from "../forwarder-ports.ts";

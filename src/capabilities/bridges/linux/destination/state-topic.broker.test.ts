@@ -1,11 +1,11 @@
 /** A bridge's state topic at Debian's Mosquitto, and at destinations that refuse a part of it. */
 import { connectAsync } from "mqtt";
 import { expect, it, onTestFinished } from "vitest";
-import { OlderBroker } from "../../../../../test/support/capabilities/bridges/older-broker.ts";
-import { TestForwarder } from "../../../../../test/support/capabilities/bridges/test-forwarder.ts";
-import { Door } from "../../../../../test/support/platform/mqtt/door.ts";
-import { Mosquitto } from "../../../../../test/support/platform/mqtt/mosquitto.ts";
-import { address } from "../../../../../test/support/platform/mqtt/test-fleet.ts";
+import { OlderBroker } from "#test/support/capabilities/bridges/older-broker.ts";
+import { TestForwarder } from "#test/support/capabilities/bridges/test-forwarder.ts";
+import { Door } from "#test/support/platform/mqtt/door.ts";
+import { Mosquitto } from "#test/support/platform/mqtt/mosquitto.ts";
+import { address } from "#test/support/platform/mqtt/test-fleet.ts";
 
 const patiently = { timeout: 30_000 };
 const stateTopic = "farm/pump/state";

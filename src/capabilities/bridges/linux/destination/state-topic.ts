@@ -2,7 +2,7 @@
  * Keeps `online` on a bridge's state topic while it is connected, with the will `offline`. A destination may refuse the
  * will, the topic or the retain flag. The bridge then sends its messages without a state, and tries again later.
  */
-import type { Clock } from "../../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import { Deadline } from "../../board/deadline.ts";
 import type { ErrorRecord } from "../../board/error-record.ts";
 import { FailedRequests } from "../../board/failed-requests.ts";

@@ -1,10 +1,10 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
-import { partContext } from "../../../../../test/support/lib/part-context.ts";
-import { VirtualClock } from "../../../../../test/support/lib/virtual-clock.ts";
-import type { BoardPartContext } from "../../../../platform/board/board-part.ts";
-import { type BridgeFigures, noDrops } from "../../../../protocol/telemetry/bridge-figures.ts";
-import type { BridgeSummary } from "../../../../protocol/telemetry/bridge-telemetry.ts";
+import type { BoardPartContext } from "#platform/board/board-part.ts";
+import { type BridgeFigures, noDrops } from "#protocol/telemetry/bridge-figures.ts";
+import type { BridgeSummary } from "#protocol/telemetry/bridge-telemetry.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import type { RunningBridge } from "../../board/running-bridge.ts";
 import { bridgeSummariesReport } from "../../contract/bridge-summary.ts";
 import { BridgeMonitor } from "./bridge-monitor.ts";

@@ -1,13 +1,13 @@
 /** Checks the board's bridges at intervals. Reports changes of their state to the fleet, and their figures to local commands. */
-import { formatTime } from "../../../../api/meta/time.ts";
-import { msUntilNextInterval, pulseMs } from "../../../../lib/clock.ts";
-import type { MetricFamily } from "../../../../lib/metrics.ts";
-import type { Fault } from "../../../../lib/parts/fault.ts";
-import { type Outcome, PartLoop } from "../../../../lib/parts/part-loop.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
-import type { BoardPartContext } from "../../../../platform/board/board-part.ts";
-import type { BridgeFigures } from "../../../../protocol/telemetry/bridge-figures.ts";
-import type { BridgeSummary, BridgeTelemetry } from "../../../../protocol/telemetry/bridge-telemetry.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import type { MetricFamily } from "#lib/metrics.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { BoardPartContext } from "#platform/board/board-part.ts";
+import type { BridgeFigures } from "#protocol/telemetry/bridge-figures.ts";
+import type { BridgeSummary, BridgeTelemetry } from "#protocol/telemetry/bridge-telemetry.ts";
 import { buildBridgeMetrics } from "../../board/bridge-metrics.ts";
 import { ProblemTracker } from "../../board/problem-tracker.ts";
 import type { RunningBridge } from "../../board/running-bridge.ts";

@@ -1,8 +1,8 @@
 /** Shares the figures of the board's bridges with local commands, below /run (in memory). They outlast the process. */
 import { join } from "node:path";
 import { z } from "zod";
-import { readRunRecord, writeRunRecord } from "../../../../platform/host/run-record.ts";
-import { bridgeSummarySchema } from "../../../../protocol/telemetry/bridge-telemetry.ts";
+import { readRunRecord, writeRunRecord } from "#platform/host/run-record.ts";
+import { bridgeSummarySchema } from "#protocol/telemetry/bridge-telemetry.ts";
 import type { LocalBridge } from "../../cli/bridge-actions.ts";
 import { parseBridgeId } from "../../contract/bridge-order.ts";
 import { loadBridgeRecords } from "../bridge-directories.ts";

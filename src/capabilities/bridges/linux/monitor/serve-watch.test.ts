@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from "vitest";
-import { eventually } from "../../../../../test/support/lib/eventually.ts";
-import { systemClock } from "../../../../platform/host/system-clock.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import type { RunningBridge } from "../../board/running-bridge.ts";
 import { formatWatchLine, type WatchLine } from "../../contract/watched-message.ts";
 import { serveWatch } from "./serve-watch.ts";

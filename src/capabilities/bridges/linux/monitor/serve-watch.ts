@@ -1,11 +1,11 @@
 /** Streams a bridge's live messages to a watcher. Messages never wait for it: those that do not fit are only counted. */
 import { isUtf8 } from "node:buffer";
-import { StreamRefusal } from "../../../../agent/streams/stream-refusal.ts";
-import type { RequestOf } from "../../../../agent/streams/stream-servers.ts";
-import { type Clock, delay } from "../../../../lib/clock.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import type { StreamEndpoint } from "../../../../protocol/board-streams/stream-endpoint.ts";
-import { encodeJsonLine } from "../../../../protocol/json-lines.ts";
+import { StreamRefusal } from "#agent/streams/stream-refusal.ts";
+import type { RequestOf } from "#agent/streams/stream-servers.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
+import { encodeJsonLine } from "#protocol/json-lines.ts";
 import type { RunningBridge } from "../../board/running-bridge.ts";
 import { type WatchedMessage, type WatchLine, watchedPayloadBytesMax } from "../../contract/watched-message.ts";
 import { isTopicFilter, matchesFilter } from "../broker/routed-message.ts";

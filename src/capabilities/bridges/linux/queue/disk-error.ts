@@ -1,5 +1,5 @@
-import { withDiskRemedy } from "../../../../lib/disk-faults.ts";
-import { DiskFullError } from "../../../../replication/ports.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import { DiskFullError } from "#replication/ports.ts";
 
 export function describeDiskError(error: unknown, action: "stored" | "parked" = "stored"): string {
   const cause =

@@ -1,5 +1,5 @@
 /** Reads a queue's messages from its segments. It keeps the groups of one segment in memory, whatever the backlog. */
-import type { Disk } from "../../../../replication/log/disk.ts";
+import type { Disk } from "#replication/log/disk.ts";
 import { countMessages, decodeMessages, type StoredMessage } from "../../board/stored-group.ts";
 import { type Group, readSegment, type Segment } from "./read-segment.ts";
 import { salvageGroups } from "./salvage-groups.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { VirtualClock } from "../../../../../test/support/lib/virtual-clock.ts";
-import { MemoryDisk } from "../../../../../test/support/replication/memory-disk.ts";
-import { seededRandom } from "../../../../lib/random.ts";
-import { noDrops } from "../../../../protocol/telemetry/bridge-figures.ts";
+import { seededRandom } from "#lib/random.ts";
+import { noDrops } from "#protocol/telemetry/bridge-figures.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { MemoryDisk } from "#test/support/replication/memory-disk.ts";
 import { ArrivalClock } from "../../board/arrival-clock.ts";
 import type { ForwarderSettings } from "../../board/forwarder.ts";
 import type { ArrivedMessage, StoredMessage } from "../../board/stored-group.ts";

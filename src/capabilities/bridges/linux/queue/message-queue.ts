@@ -4,10 +4,10 @@
  * Positions from `cursor` to `end` are the backlog. Its last ones may be in memory only. Each write carries the cursor
  * and the counts, and a segment is given up only behind a saved cursor. So a power cut repeats messages but loses none.
  */
-import type { Clock } from "../../../../lib/clock.ts";
-import { Semaphore } from "../../../../lib/semaphore.ts";
-import type { DropReason } from "../../../../protocol/telemetry/bridge-figures.ts";
-import type { Disk } from "../../../../replication/log/disk.ts";
+import type { Clock } from "#lib/clock.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import type { DropReason } from "#protocol/telemetry/bridge-figures.ts";
+import type { Disk } from "#replication/log/disk.ts";
 import type { Arrival, ArrivalClock } from "../../board/arrival-clock.ts";
 import { Deadline } from "../../board/deadline.ts";
 import type { ForwarderSettings } from "../../board/forwarder.ts";

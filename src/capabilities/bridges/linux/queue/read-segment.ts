@@ -1,13 +1,8 @@
 /** Names the segment files of a queue, and reads the groups of one. Sectors and frames are those of the Raft log. */
-import { ignoreCodes } from "../../../../lib/errors.ts";
-import type { Disk } from "../../../../replication/log/disk.ts";
-import {
-  findHeaders,
-  readFrame,
-  readUncheckedPayload,
-  type SegmentContent,
-} from "../../../../replication/log/frame.ts";
-import { readContent } from "../../../../replication/log/sectors.ts";
+import { ignoreCodes } from "#lib/errors.ts";
+import type { Disk } from "#replication/log/disk.ts";
+import { findHeaders, readFrame, readUncheckedPayload, type SegmentContent } from "#replication/log/frame.ts";
+import { readContent } from "#replication/log/sectors.ts";
 
 export interface Segment {
   readonly ordinal: number;

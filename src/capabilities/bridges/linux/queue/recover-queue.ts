@@ -1,5 +1,5 @@
 /** Finds a queue's state and its end after a start. Usually this reads only the newest segment. */
-import type { Disk } from "../../../../replication/log/disk.ts";
+import type { Disk } from "#replication/log/disk.ts";
 import { createQueueState, decodeState, isOfEarlierRelease, type QueueState } from "../../board/stored-group.ts";
 import { type Group, readSegment, type Segment } from "./read-segment.ts";
 import type { SegmentFiles } from "./segment-files.ts";

@@ -4,9 +4,9 @@
  * A newer message that is parked too is found again at each start. One that was delivered leaves a mark: an empty file,
  * whose name has the topic's hash and the message's number.
  */
-import { ignoreCodes } from "../../../../lib/errors.ts";
-import { fnv1a } from "../../../../lib/fnv.ts";
-import type { Disk } from "../../../../replication/log/disk.ts";
+import { ignoreCodes } from "#lib/errors.ts";
+import { fnv1a } from "#lib/fnv.ts";
+import type { Disk } from "#replication/log/disk.ts";
 import type { StoredMessage } from "../../board/stored-group.ts";
 
 const topicsMax = 10_000;

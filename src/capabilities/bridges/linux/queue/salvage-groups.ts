@@ -1,5 +1,5 @@
 /** Finds the intact messages in a segment's damaged groups, by their own checksums. */
-import type { Disk } from "../../../../replication/log/disk.ts";
+import type { Disk } from "#replication/log/disk.ts";
 import {
   decodeState,
   encodeGroup,

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { MemoryDisk } from "../../../../../test/support/replication/memory-disk.ts";
-import { DiskFullError } from "../../../../replication/ports.ts";
+import { DiskFullError } from "#replication/ports.ts";
+import { MemoryDisk } from "#test/support/replication/memory-disk.ts";
 import { formatSegmentName } from "./read-segment.ts";
 import { SegmentFiles } from "./segment-files.ts";
 

@@ -2,12 +2,12 @@
  * The segment files of one queue: appends groups to the newest, and reuses or removes those that are no longer needed.
  * The caller runs one operation at a time.
  */
-import { assert } from "../../../../lib/assert.ts";
-import { ignoreMissing } from "../../../../lib/errors.ts";
-import type { Disk } from "../../../../replication/log/disk.ts";
-import { encodeFrame, frameBytes } from "../../../../replication/log/frame.ts";
-import { contentBytesOf, fileBytesFor, SectorWriter, sectorContentBytes } from "../../../../replication/log/sectors.ts";
-import { DiskFullError } from "../../../../replication/ports.ts";
+import { assert } from "#lib/assert.ts";
+import { ignoreMissing } from "#lib/errors.ts";
+import type { Disk } from "#replication/log/disk.ts";
+import { encodeFrame, frameBytes } from "#replication/log/frame.ts";
+import { contentBytesOf, fileBytesFor, SectorWriter, sectorContentBytes } from "#replication/log/sectors.ts";
+import { DiskFullError } from "#replication/ports.ts";
 import { formatSegmentName, type Group, parseSegmentName, type Segment } from "./read-segment.ts";
 
 /** A file gets its real name once it is complete, so that a power cut leaves no short segment. */

@@ -1,14 +1,14 @@
 /** Knows how far the board's Compose services have come, and wakes those that wait for one. It needs no voter. */
 
-import type { ExtensionHost } from "../../../../agent/extension.ts";
-import type { ContainerVerdicts } from "../../../../agent/pod/plan.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import type { PodStatus } from "../../../../api/kinds/pod-status.ts";
-import { hasStopOrder } from "../../../../api/rules/container-order.ts";
-import { failureReasons } from "../../../../api/rules/pod-health.ts";
-import { ownValue } from "../../../../lib/own-value.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import type { ContainerVerdicts } from "#agent/pod/plan.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import type { PodStatus } from "#api/kinds/pod-status.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import { failureReasons } from "#api/rules/pod-health.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { appNameLabel } from "../../contract/annotations.ts";
 import type { AwaitedSibling } from "../../contract/lifecycle.ts";
 import type { LifecycleView } from "./plan.ts";

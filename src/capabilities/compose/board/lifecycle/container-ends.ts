@@ -5,12 +5,12 @@
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { AgentContext } from "../../../../agent/agent-context.ts";
-import { findLatestContainer, type ObservedPod } from "../../../../agent/pod/observed-pod.ts";
-import { podDirectory } from "../../../../agent/pod/pod-mounts.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { findLatestContainer, type ObservedPod } from "#agent/pod/observed-pod.ts";
+import { podDirectory } from "#agent/pod/pod-mounts.ts";
+import { messageOf } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type ContainerEnd, containerEndSchema } from "./plan.ts";
 
 /** The record of a container that has never ended. */

@@ -1,8 +1,8 @@
 /** Combines a service's health settings with its image's `HEALTHCHECK`. */
 
-import type { ImageHealthCheck } from "../../../../agent/ports/runtime.ts";
-import type { HealthCheck } from "../../../../agent/probes/pod-probes.ts";
-import type { Container } from "../../../../api/kinds/container.ts";
+import type { ImageHealthCheck } from "#agent/ports/runtime.ts";
+import type { HealthCheck } from "#agent/probes/pod-probes.ts";
+import type { Container } from "#api/kinds/container.ts";
 import type { ContainerLifecycle } from "../../contract/lifecycle.ts";
 
 const dockerDefaults = {

@@ -1,9 +1,9 @@
 /** The agent's hooks for pods with the lifecycle annotation. Most of their code is loaded for the first such pod. */
 
-import type { AgentExtension, ExtensionHost } from "../../../../agent/extension.ts";
-import type { AddedCondition } from "../../../../agent/pod/pod-hooks.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isTerminating } from "../../../../api/kinds/pod-state.ts";
+import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
+import type { AddedCondition } from "#agent/pod/pod-hooks.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
 import { findContainerLifecycle, healthyCondition, lifecycleAnnotation } from "../../contract/lifecycle.ts";
 import type { BoardSiblings } from "./board-siblings.ts";
 import type { PodLifecycle } from "./pod-lifecycle.ts";

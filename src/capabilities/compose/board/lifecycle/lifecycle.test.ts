@@ -1,12 +1,12 @@
 /** Compose services on a real agent with a simulated engine: restarts, order and health checks. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../../test/support/agent/test-board.ts";
-import { converted, convertToPod } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
-import { passTime } from "../../../../../test/support/lib/pass-time.ts";
-import type { ExtensionHost } from "../../../../agent/extension.ts";
-import { label } from "../../../../agent/pod/observed-pod.ts";
-import { type ContainerOrder, containerOrderAnnotation } from "../../../../api/rules/container-order.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { type ContainerOrder, containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { converted, convertToPod } from "#test/support/capabilities/compose/contract/converted.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
 import { healthyCondition } from "../../contract/lifecycle.ts";
 
 const healthCheck = {

@@ -1,9 +1,9 @@
 /** Decides which containers of a global service wait for their board's copies of other services. Pure. */
 
-import { findLatestContainer } from "../../../../agent/pod/observed-pod.ts";
-import { type ContainerVerdict, type ContainerVerdicts, liveSandbox } from "../../../../agent/pod/plan.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { dependencyWaitReason } from "../../../../api/rules/pod-health.ts";
+import { findLatestContainer } from "#agent/pod/observed-pod.ts";
+import { type ContainerVerdict, type ContainerVerdicts, liveSandbox } from "#agent/pod/plan.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { dependencyWaitReason } from "#api/rules/pod-health.ts";
 import { annotationItems, startsAfterAnnotation } from "../../contract/annotations.ts";
 import {
   type AwaitedSibling,

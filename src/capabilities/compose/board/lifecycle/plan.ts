@@ -1,10 +1,10 @@
 /** Decides which containers of a Compose service wait, stop, or stay ended. */
 
 import { z } from "zod";
-import { findLatestContainer, type ObservedPod, type PodContainer } from "../../../../agent/pod/observed-pod.ts";
-import type { ContainerVerdict, ContainerVerdicts, ProbeResults } from "../../../../agent/pod/plan.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { dependencyWaitReason } from "../../../../api/rules/pod-health.ts";
+import { findLatestContainer, type ObservedPod, type PodContainer } from "#agent/pod/observed-pod.ts";
+import type { ContainerVerdict, ContainerVerdicts, ProbeResults } from "#agent/pod/plan.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { dependencyWaitReason } from "#api/rules/pod-health.ts";
 import {
   type DependencyState,
   describeState,

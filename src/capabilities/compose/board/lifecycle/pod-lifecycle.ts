@@ -1,14 +1,14 @@
 /** Carries out the lifecycle annotation of one pod. */
 
-import type { AgentContext } from "../../../../agent/agent-context.ts";
-import { findLatestContainer, type ObservedPod } from "../../../../agent/pod/observed-pod.ts";
-import type { ContainerVerdicts, ProbeResults } from "../../../../agent/pod/plan.ts";
-import { mergeVerdicts } from "../../../../agent/pod/pod-hooks.ts";
-import { findSecretWords } from "../../../../agent/pod/secret-command.ts";
-import type { ImageHealthCheck } from "../../../../agent/ports/runtime.ts";
-import type { HealthCheck } from "../../../../agent/probes/pod-probes.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { PodCondition } from "../../../../api/kinds/pod-status.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { findLatestContainer, type ObservedPod } from "#agent/pod/observed-pod.ts";
+import type { ContainerVerdicts, ProbeResults } from "#agent/pod/plan.ts";
+import { mergeVerdicts } from "#agent/pod/pod-hooks.ts";
+import { findSecretWords } from "#agent/pod/secret-command.ts";
+import type { ImageHealthCheck } from "#agent/ports/runtime.ts";
+import type { HealthCheck } from "#agent/probes/pod-probes.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodCondition } from "#api/kinds/pod-status.ts";
 import { findContainerLifecycle, healthyCondition, lifecycleAnnotation } from "../../contract/lifecycle.ts";
 import { ContainerOrders } from "../container-orders.ts";
 import type { BoardSiblings } from "./board-siblings.ts";

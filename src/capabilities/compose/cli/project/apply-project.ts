@@ -1,12 +1,12 @@
 /** `bramble compose up`: `bramble apply` for one project, or for some of its services. */
 
 import { z } from "zod";
-import { hasStopOrder } from "../../../../api/rules/container-order.ts";
-import type { CliActions } from "../../../../cli/cli-actions.ts";
-import { applyBatch } from "../../../../cli/objects/apply-command.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import type { CliActions } from "#cli/cli-actions.ts";
+import { applyBatch } from "#cli/objects/apply-command.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type DataWorkload, isActive, parseWorkloads } from "../../contract/workload-data.ts";
 import type { ComposeActions } from "../compose-options.ts";
 import { prepareProject } from "../run-project.ts";

@@ -1,14 +1,14 @@
 /** Registers `bramble compose`, whose subcommands have the names and options of Docker Compose's. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import type { CliActions, CliContext } from "../../../../cli/cli-actions.ts";
-import { refuseCommand } from "../../../../cli/mistyped-commands.ts";
-import { addLogFilterOptions } from "../../../../cli/objects/log-filter-options.ts";
-import { dryRunOption, sessionOpener } from "../../../../cli/objects/object-options.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import { parseWholeNumber } from "../../../../cli/objects/object-values.ts";
-import { durationParser, nameParser } from "../../../../cli/option-values.ts";
-import { addConnectionOptions } from "../../../../cli/shared-options.ts";
+import type { CliActions, CliContext } from "#cli/cli-actions.ts";
+import { refuseCommand } from "#cli/mistyped-commands.ts";
+import { addLogFilterOptions } from "#cli/objects/log-filter-options.ts";
+import { dryRunOption, sessionOpener } from "#cli/objects/object-options.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { parseWholeNumber } from "#cli/objects/object-values.ts";
+import { durationParser, nameParser } from "#cli/option-values.ts";
+import { addConnectionOptions } from "#cli/shared-options.ts";
 import type { ComposeActions } from "../compose-options.ts";
 import type { ProjectChoice } from "./find-project.ts";
 

@@ -1,6 +1,6 @@
 /** Reads `depends_on` back from a project's workloads. */
 import { z } from "zod";
-import { readWorkloadState } from "../../../../api/rules/workload-state.ts";
+import { readWorkloadState } from "#api/rules/workload-state.ts";
 import { annotationItems, startsAfterAnnotation } from "../../contract/annotations.ts";
 import type { DataWorkload } from "../../contract/workload-data.ts";
 

@@ -1,14 +1,14 @@
 /** The checks before a command ends a project's pods, and the wait afterwards. */
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { isPodActive, isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { EndingPods, findUnheardBoards } from "../../../../api/requests/ending-pods.ts";
-import { describeUnheardBoards } from "../../../../api/rules/unheard-boards.ts";
-import { askEveryMs } from "../../../../api/typed-requests.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import { ApiClient } from "../../../../client/api-client.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { poll } from "../../../../lib/poll.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodActive, isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { EndingPods, findUnheardBoards } from "#api/requests/ending-pods.ts";
+import { describeUnheardBoards } from "#api/rules/unheard-boards.ts";
+import { askEveryMs } from "#api/typed-requests.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import { imageVolumesKeptCondition, startedWithoutClaims } from "../../contract/image-volumes.ts";
 import type { DataWorkload } from "../../contract/workload-data.ts";
 import { listPods } from "./find-project.ts";

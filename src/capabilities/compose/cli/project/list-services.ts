@@ -1,21 +1,21 @@
 /** `bramble compose ls` and `ps`. */
 
 import { z } from "zod";
-import { type Pod, podStatusText } from "../../../../api/kinds/pod.ts";
-import { containersKeptCondition, stoppedByOrder } from "../../../../api/kinds/pod-disruption.ts";
-import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { formatAge } from "../../../../api/printing.ts";
-import { parsePlainList } from "../../../../api/requests/plain-objects.ts";
-import { findPinOfPod, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import { sourceAnnotation } from "../../../../api/rules/manifests/plan-prune.ts";
-import { dependencyWaitReason } from "../../../../api/rules/pod-health.ts";
-import { readWorkloadState } from "../../../../api/rules/workload-state.ts";
-import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
-import { readOverview } from "../../../../cli/objects/get-applications.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../../cli/objects/plain-object.ts";
-import { textTable } from "../../../../cli/output.ts";
+import { type Pod, podStatusText } from "#api/kinds/pod.ts";
+import { containersKeptCondition, stoppedByOrder } from "#api/kinds/pod-disruption.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { formatAge } from "#api/printing.ts";
+import { parsePlainList } from "#api/requests/plain-objects.ts";
+import { findPinOfPod, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import { dependencyWaitReason } from "#api/rules/pod-health.ts";
+import { readWorkloadState } from "#api/rules/workload-state.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { readOverview } from "#cli/objects/get-applications.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { textTable } from "#cli/output.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { ignoreForbidden, listKind } from "../../contract/apply/live-objects.ts";
 import { describeLeftValues, describePlainValues, leftKinds } from "../../contract/plain-values.ts";

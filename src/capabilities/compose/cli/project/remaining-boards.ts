@@ -1,19 +1,19 @@
 /** Finds the boards and pods for which a project's commands do not wait, because an update goes past them. */
-import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodActive } from "../../../../api/kinds/pod-state.ts";
-import { findUnheardBoards } from "../../../../api/requests/ending-pods.ts";
-import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
-import { readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import { templateHash } from "../../../../api/rules/daemon-set/template-hash.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { findUnheardBoards } from "#api/requests/ending-pods.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
 import {
   findTurnObstacle,
   hasReachedOtherBoards,
   type LeftBehind,
   listLeftBehind,
   readRefusals,
-} from "../../../rollouts/contract/left-behind.ts";
+} from "#capabilities/rollouts/contract/left-behind.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { DataWorkload } from "../../contract/workload-data.ts";
 
 export interface RemainingBoards {

@@ -1,19 +1,19 @@
 /** `bramble compose down`: deletes a project's objects by their label. Its claims stay, unless `--volumes` is given. */
 
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { projectNameFromKey } from "../../../../api/rules/applications/application-ref.ts";
-import { isBoardClaim } from "../../../../api/rules/applications/board-claim.ts";
-import { planPrune } from "../../../../api/rules/manifests/plan-prune.ts";
-import { readFormerFolder } from "../../../../api/rules/volumes/former-folders.ts";
-import { ownBoardOf, perBoardVolumeOf, summarizeClaims } from "../../../../api/rules/volumes/per-board-claims.ts";
-import type { CliActions } from "../../../../cli/cli-actions.ts";
-import { deleteObjects } from "../../../../cli/objects/delete-command.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import type { PlainObject } from "../../../../cli/objects/plain-object.ts";
-import { deviceResource } from "../../../devices/contract/device.ts";
-import { describeWayBack } from "../../../volumes/contract/restore-command.ts";
-import { warnBeforeDeletingClaims } from "../../../volumes/contract/trash-space.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
+import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
+import { planPrune } from "#api/rules/manifests/plan-prune.ts";
+import { readFormerFolder } from "#api/rules/volumes/former-folders.ts";
+import { ownBoardOf, perBoardVolumeOf, summarizeClaims } from "#api/rules/volumes/per-board-claims.ts";
+import { deviceResource } from "#capabilities/devices/contract/device.ts";
+import { describeWayBack } from "#capabilities/volumes/contract/restore-command.ts";
+import { warnBeforeDeletingClaims } from "#capabilities/volumes/contract/trash-space.ts";
+import type { CliActions } from "#cli/cli-actions.ts";
+import { deleteObjects } from "#cli/objects/delete-command.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { ignoreForbidden, listKind } from "../../contract/apply/live-objects.ts";
 import { readRules } from "../../contract/earlier-rules.ts";

@@ -1,17 +1,17 @@
 /** `bramble compose logs`: the logs of a project's containers, each line after its board and its service. */
 
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
-import { hasStopOrder } from "../../../../api/rules/container-order.ts";
-import type { BoardChoice } from "../../../../cli/board-choice.ts";
-import { BoardColumn } from "../../../../cli/objects/board-column.ts";
-import { findLogBoards } from "../../../../cli/objects/log-filter-options.ts";
-import { findStoredLogs, printStoredLogs } from "../../../../cli/objects/log-history.ts";
-import type { LogsFlags } from "../../../../cli/objects/logs-command.ts";
-import { printMergedLogs } from "../../../../cli/objects/merged-logs.ts";
-import { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { type LogListing, type LogSource, listLogSources } from "../../../../protocol/merged-logs/log-source.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import type { BoardChoice } from "#cli/board-choice.ts";
+import { BoardColumn } from "#cli/objects/board-column.ts";
+import { findLogBoards } from "#cli/objects/log-filter-options.ts";
+import { findStoredLogs, printStoredLogs } from "#cli/objects/log-history.ts";
+import type { LogsFlags } from "#cli/objects/logs-command.ts";
+import { printMergedLogs } from "#cli/objects/merged-logs.ts";
+import { ObjectSession } from "#cli/objects/object-session.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { type LogListing, type LogSource, listLogSources } from "#protocol/merged-logs/log-source.ts";
 import { type DataWorkload, isActive, parseWorkloads } from "../../contract/workload-data.ts";
 import type { ComposeActions } from "../compose-options.ts";
 import {

@@ -1,26 +1,21 @@
 /** `bramble compose stop`, `start` and `restart`. */
 
-import { type Pod, podStatusText } from "../../../../api/kinds/pod.ts";
-import { stoppedByOrder } from "../../../../api/kinds/pod-disruption.ts";
-import { isPodActive, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { findUnheardBoards } from "../../../../api/requests/ending-pods.ts";
-import {
-  findReasonToRest,
-  orderContainers,
-  restartWorkload,
-  startWorkload,
-} from "../../../../api/requests/steer-workload.ts";
-import { containerOrderAnnotation, hasStopOrder } from "../../../../api/rules/container-order.ts";
-import { readWorkloadState } from "../../../../api/rules/workload-state.ts";
-import { askEveryMs } from "../../../../api/typed-requests.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import { poll } from "../../../../lib/poll.ts";
-import { rollbackWarnings, wantsSafeRollouts } from "../../../rollouts/contract/annotations.ts";
-import { readRolloutStatus } from "../../../rollouts/contract/history/read-history.ts";
-import { type LeftBehind, summarizeLeftBehind } from "../../../rollouts/contract/left-behind.ts";
-import { isUnproven } from "../../../rollouts/contract/rollout-state.ts";
+import { type Pod, podStatusText } from "#api/kinds/pod.ts";
+import { stoppedByOrder } from "#api/kinds/pod-disruption.ts";
+import { isPodActive, isTerminating } from "#api/kinds/pod-state.ts";
+import { findUnheardBoards } from "#api/requests/ending-pods.ts";
+import { findReasonToRest, orderContainers, restartWorkload, startWorkload } from "#api/requests/steer-workload.ts";
+import { containerOrderAnnotation, hasStopOrder } from "#api/rules/container-order.ts";
+import { readWorkloadState } from "#api/rules/workload-state.ts";
+import { askEveryMs } from "#api/typed-requests.ts";
+import { rollbackWarnings, wantsSafeRollouts } from "#capabilities/rollouts/contract/annotations.ts";
+import { readRolloutStatus } from "#capabilities/rollouts/contract/history/read-history.ts";
+import { type LeftBehind, summarizeLeftBehind } from "#capabilities/rollouts/contract/left-behind.ts";
+import { isUnproven } from "#capabilities/rollouts/contract/rollout-state.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { poll } from "#lib/poll.ts";
 import { annotationItems } from "../../contract/annotations.ts";
 import { fetchLiveObjects } from "../../contract/apply/live-objects.ts";
 import { repeatFailedRuns } from "../../contract/apply/run-again.ts";

@@ -1,9 +1,9 @@
 /** Converts and applies a project whose files are in memory: pasted into a page, or kept in its Secret. */
 
-import { pathOfObject } from "../../../../api/api-path.ts";
-import { type ApplyOptions, applyObject } from "../../../../api/requests/apply-object.ts";
-import { deleteObject } from "../../../../api/requests/plain-objects.ts";
-import { type RequestSession, withoutServerWarnings } from "../../../../api/typed-requests.ts";
+import { pathOfObject } from "#api/api-path.ts";
+import { type ApplyOptions, applyObject } from "#api/requests/apply-object.ts";
+import { deleteObject } from "#api/requests/plain-objects.ts";
+import { type RequestSession, withoutServerWarnings } from "#api/typed-requests.ts";
 import { convertProject } from "../convert/convert-project.ts";
 import { InputRecorder, type ProjectInputs } from "../kept-project.ts";
 import { loadProject } from "../load/load-project.ts";

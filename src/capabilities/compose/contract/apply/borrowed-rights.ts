@@ -2,14 +2,14 @@
  * Finds what kept files would gain from the rights and keys of the person who applies them, when any user of their
  * namespace may have written them: see `docs/design/applications.md`.
  */
-import { ApiError } from "../../../../api/api-error.ts";
-import { pathOfObject } from "../../../../api/api-path.ts";
-import { applyObject } from "../../../../api/requests/apply-object.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { httpStatus } from "../../../../api/send-request.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { pathOfObject } from "#api/api-path.ts";
+import { applyObject } from "#api/requests/apply-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { httpStatus } from "#api/send-request.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { describeGains } from "./describe-gains.ts";
 import { fetchLiveObjects } from "./live-objects.ts";
 

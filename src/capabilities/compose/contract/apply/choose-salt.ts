@@ -1,7 +1,7 @@
 /** Chooses the salt of a project's hashes: the one on its live Secrets, or a new one. */
 
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
 import { projectLabel } from "../annotations.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import { findSalt, needsSalt, saltContent } from "../salt-content.ts";

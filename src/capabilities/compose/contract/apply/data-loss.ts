@@ -1,16 +1,16 @@
 /** Warns during an apply about unexpected restarts, and about image `VOLUME`s whose data the fleet does not preserve. */
 
-import { pathOfObject } from "../../../../api/api-path.ts";
-import { firstReleases, lacksFeature } from "../../../../api/declared-features.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { applyObject } from "../../../../api/requests/apply-object.ts";
-import { findObject } from "../../../../api/requests/plain-objects.ts";
-import { projectNameFromKey } from "../../../../api/rules/applications/application-ref.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { pathOfObject } from "#api/api-path.ts";
+import { firstReleases, lacksFeature } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { applyObject } from "#api/requests/apply-object.ts";
+import { findObject } from "#api/requests/plain-objects.ts";
+import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import type { FitOptions } from "../convert/fit-project.ts";

@@ -1,7 +1,7 @@
 /** Names what a change of an object gives its namespace outside that namespace. */
 import { z } from "zod";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { readMembership } from "../networks.ts";
 
 const deviceSchema = z.object({ path: z.string(), nodeName: z.string().optional() });

@@ -1,10 +1,10 @@
 /** Finds the objects of services that have left a project's file. */
 
-import { resourceOfKind } from "../../../../api/api-path.ts";
-import { chooseLeftovers } from "../../../../api/requests/apply-object.ts";
-import { withoutNeededValues } from "../../../../api/requests/find-needed-values.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
+import { resourceOfKind } from "#api/api-path.ts";
+import { chooseLeftovers } from "#api/requests/apply-object.ts";
+import { withoutNeededValues } from "#api/requests/find-needed-values.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import { projectKinds } from "../is-compose.ts";
 import { ignoreForbidden, listKind } from "./live-objects.ts";

@@ -1,12 +1,12 @@
 /** Reads the live objects that a project must fit in with. */
 
-import { apiPath, pathOfObject, resourceOfKind } from "../../../../api/api-path.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { findObject, listObjects } from "../../../../api/requests/plain-objects.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
-import { inParallel } from "../../../../lib/in-parallel.ts";
+import { apiPath, pathOfObject, resourceOfKind } from "#api/api-path.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { findObject, listObjects } from "#api/requests/plain-objects.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import { listMovedConfigMaps } from "../convert/moved-variables.ts";
 import { possibleClaimNames } from "../separate-project.ts";

@@ -1,12 +1,12 @@
 /** Fits a converted project into its namespace, and checks it, before a command or a page applies its objects. */
 
-import { ApiError } from "../../../../api/api-error.ts";
-import { applyManager } from "../../../../api/requests/apply-object.ts";
-import { orderContainers, setStopped } from "../../../../api/requests/steer-workload.ts";
-import { hasStopOrder } from "../../../../api/rules/container-order.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { readWorkloadState } from "../../../../api/rules/workload-state.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
+import { ApiError } from "#api/api-error.ts";
+import { applyManager } from "#api/requests/apply-object.ts";
+import { orderContainers, setStopped } from "#api/requests/steer-workload.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { readWorkloadState } from "#api/rules/workload-state.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
 import type { ConvertOptions } from "../convert/conversion.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import { adaptProjectToNamespace, type FitOptions, findServiceNames } from "../convert/fit-project.ts";

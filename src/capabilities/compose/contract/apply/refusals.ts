@@ -1,12 +1,12 @@
 /** Finds by dry runs what the API server would refuse of a project, so that its apply does not stop halfway. */
 
 import { z } from "zod";
-import { ApiError } from "../../../../api/api-error.ts";
-import { apiPath, pathOfObject } from "../../../../api/api-path.ts";
-import { applyObject } from "../../../../api/requests/apply-object.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { fixedAddressesAnnotation } from "../../../../api/services/fixed-addresses.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
+import { ApiError } from "#api/api-error.ts";
+import { apiPath, pathOfObject } from "#api/api-path.ts";
+import { applyObject } from "#api/requests/apply-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { fixedAddressesAnnotation } from "#api/services/fixed-addresses.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import { isSharing, networkRequest } from "../networks.ts";
 import { ComposeError } from "../notes.ts";

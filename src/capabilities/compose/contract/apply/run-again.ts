@@ -1,10 +1,10 @@
 /** Lets the failed Jobs and ended containers of a project run again, before its apply. */
 
-import { deleteObject, formatPlainName } from "../../../../api/requests/plain-objects.ts";
-import { orderContainers } from "../../../../api/requests/steer-workload.ts";
-import { hasStopOrder } from "../../../../api/rules/container-order.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
+import { deleteObject, formatPlainName } from "#api/requests/plain-objects.ts";
+import { orderContainers } from "#api/requests/steer-workload.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
 import { appNameLabel } from "../annotations.ts";
 import { mustRunAgain } from "../failed-services.ts";
 import { takesContainerOrders } from "../stop-service.ts";

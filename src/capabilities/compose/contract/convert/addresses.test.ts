@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const project = (a: string, b = "", networks = "{}") =>
   `services:\n  a: {image: a, ${a}}\n  b: {image: b, ${b}}\nnetworks: ${networks}`;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const convert = (keys: string) => converted(`services: {a: {image: a, deploy: {mode: global}, ${keys}}}`);
 

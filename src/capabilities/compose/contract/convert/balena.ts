@@ -1,6 +1,7 @@
 /** Obeys balena's labels by writing their mounts and rules into the service, and reports what only balena has. */
-import { ownValue } from "../../../../lib/own-value.ts";
-import { questionAnnotations } from "../../../rollouts/contract/busy/annotations.ts";
+
+import { questionAnnotations } from "#capabilities/rollouts/contract/busy/annotations.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { fleetFilesRules } from "../earlier-rules.ts";
 import type { Value } from "../value.ts";
 import type { Conversion } from "./conversion.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
-import { readIngressSettings } from "../../../ingress/contract/ingress-settings.ts";
+import { readIngressSettings } from "#capabilities/ingress/contract/ingress-settings.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const service = (lines: string) => `services:\n  a:\n    image: a\n    ${lines.replaceAll("\n", "\n    ")}\n`;
 

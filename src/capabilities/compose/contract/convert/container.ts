@@ -1,13 +1,13 @@
 /** A service's container: image, command, variables, health check, limits and devices. */
 
-import { isAddedVariable } from "../../../../api/rules/secret-scripts.ts";
-import { configKey, envVarName } from "../../../../api/validation/names.ts";
+import { isAddedVariable } from "#api/rules/secret-scripts.ts";
+import { configKey, envVarName } from "#api/validation/names.ts";
 import {
   checkDevicePath,
   devicePathAnnotation,
   devicePrefix,
   deviceResourceName,
-} from "../../../devices/contract/device-names.ts";
+} from "#capabilities/devices/contract/device-names.ts";
 import { baseName, resolvePath } from "../project-files.ts";
 import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";

@@ -1,8 +1,8 @@
 /** The state that the steps of a conversion share: the project, its settings, and the objects created so far. */
 
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { hashName } from "../../../../lib/hash-name.ts";
-import { ownValue } from "../../../../lib/own-value.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { hashName } from "#lib/hash-name.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
 import { currentRules, type RuleChange, rulesAnnotation } from "../earlier-rules.ts";
 import type { Project } from "../load/load-project.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const service = (lines: string) => `services:\n  a:\n    image: a\n    ${lines.replaceAll("\n", "\n    ")}\n`;
 const claimsOf = ({ spec }: { spec: { volumes: { persistentVolumeClaim?: { claimName: string } }[] } }) =>

@@ -1,6 +1,6 @@
 /** Converts a resolved project into manifests and notes. */
 
-import { applyOrderOf } from "../../../../api/rules/manifests/plan-prune.ts";
+import { applyOrderOf } from "#api/rules/manifests/plan-prune.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
 import type { RuleChange } from "../earlier-rules.ts";
 import type { Project } from "../load/load-project.ts";

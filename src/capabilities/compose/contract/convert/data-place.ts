@@ -1,5 +1,5 @@
 /** The location of a service's bind mounts depends on where the file is applied. A later apply must not move them. */
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import type { Conversion } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 

@@ -1,5 +1,5 @@
 /** A pod under construction: one service, and the services that share its network. */
-import { formatPerBoardVolumes, perBoardClaimsAnnotation } from "../../../../api/rules/volumes/per-board-claims.ts";
+import { formatPerBoardVolumes, perBoardClaimsAnnotation } from "#api/rules/volumes/per-board-claims.ts";
 import { networkAnnotation } from "../annotations.ts";
 import type { ContainerLifecycle } from "../lifecycle.ts";
 import type { Value } from "../value.ts";

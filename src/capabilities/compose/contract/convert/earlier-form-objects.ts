@@ -1,7 +1,7 @@
 /** Lets a service take the place of an application from the earlier form, so that its addresses and history stay. */
 import { z } from "zod";
-import { buildEarlierFormLabels, readEarlierFormName } from "../../../../api/rules/applications/earlier-form.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import { buildEarlierFormLabels, readEarlierFormName } from "#api/rules/applications/earlier-form.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { networkAnnotation } from "../annotations.ts";
 import { readProjectLabel } from "../workload-data.ts";
 

@@ -1,5 +1,5 @@
 /** Finds encrypted files in a path that a pod would mount in place, where it would see their ciphertext. */
-import { isSopsFile } from "../../../../api-machinery/sops/is-sops-file.ts";
+import { isSopsFile } from "#api-machinery/sops/is-sops-file.ts";
 import { fileBytesMax } from "../load/read-file.ts";
 import type { ProjectFiles } from "../project-files.ts";
 import type { Value } from "../value.ts";

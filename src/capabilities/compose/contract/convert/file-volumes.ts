@@ -1,6 +1,6 @@
 /** Files of the project as Secrets: bind mounts, `configs` and `secrets`. */
-import { configKey } from "../../../../api/validation/names.ts";
-import { hashName } from "../../../../lib/hash-name.ts";
+import { configKey } from "#api/validation/names.ts";
+import { hashName } from "#lib/hash-name.ts";
 import { fileAccessKey } from "../annotations.ts";
 import { secretValuesRules } from "../earlier-rules.ts";
 import { fileBytesMax } from "../load/read-file.ts";

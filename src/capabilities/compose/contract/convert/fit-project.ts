@@ -1,6 +1,6 @@
 /** Adapts a converted project to the current objects of its namespace, for the command line and the dashboard. */
 
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { listNewChanges, listOutdatedWorkloads } from "../earlier-rules.ts";
 import { findAbandonedData } from "../left-data.ts";
 import { chooseServiceNames } from "../name-services.ts";

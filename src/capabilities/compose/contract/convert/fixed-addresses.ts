@@ -1,7 +1,7 @@
 /** Converts `ipv4_address` to a Service with fixed addresses: for the project's pods, or with macvlan for the LAN. */
 
-import { fixedAddressesAnnotation, fixedAddressesMax } from "../../../../api/services/fixed-addresses.ts";
-import { addressAt, formatPrefix, includesAddress, parseAddress, parseNetwork } from "../../../../lib/ipv4.ts";
+import { fixedAddressesAnnotation, fixedAddressesMax } from "#api/services/fixed-addresses.ts";
+import { addressAt, formatPrefix, includesAddress, parseAddress, parseNetwork } from "#lib/ipv4.ts";
 import type { Value } from "../value.ts";
 import type { Conversion } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";

@@ -1,5 +1,5 @@
 /** A service on the fleet's network is reached like the pod of a manifest: by every pod, through one Service of its name. */
-import { guessScheme } from "../../../../api/services/outside-urls.ts";
+import { guessScheme } from "#api/services/outside-urls.ts";
 import { networkAnnotation } from "../annotations.ts";
 import type { Conversion, Fields } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { converted, loaded } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted, loaded } from "#test/support/capabilities/compose/contract/converted.ts";
 import { convertProject } from "./convert-project.ts";
 import { adaptProjectToNamespace } from "./fit-project.ts";
 import { listMovedConfigMaps } from "./moved-variables.ts";

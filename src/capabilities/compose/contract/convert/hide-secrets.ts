@@ -4,12 +4,12 @@
  */
 
 import { z } from "zod";
-import { addedPrefix, runVariable, wordsSuffix } from "../../../../api/rules/secret-scripts.ts";
-import { configKey } from "../../../../api/validation/names.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
-import { quoteForShell } from "../../../../lib/quote-for-shell.ts";
-import { mayStopCommandAnnotation } from "../../../rollouts/contract/busy/annotations.ts";
-import { afterCopyAnnotation, beforeCopyAnnotation } from "../../../volumes/contract/volume-names.ts";
+import { addedPrefix, runVariable, wordsSuffix } from "#api/rules/secret-scripts.ts";
+import { configKey } from "#api/validation/names.ts";
+import { mayStopCommandAnnotation } from "#capabilities/rollouts/contract/busy/annotations.ts";
+import { afterCopyAnnotation, beforeCopyAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
 import { Value } from "../value.ts";
 import { listLabelMaps } from "./stop-question.ts";
 

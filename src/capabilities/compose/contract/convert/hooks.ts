@@ -1,6 +1,6 @@
 /** A service's `post_start`, `pre_stop` and `stop_signal`. */
 
-import { quoteForShell } from "../../../../lib/quote-for-shell.ts";
+import { quoteForShell } from "#lib/quote-for-shell.ts";
 import type { Value } from "../value.ts";
 import { type Fields, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";

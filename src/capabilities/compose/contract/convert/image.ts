@@ -1,5 +1,5 @@
 /** A service's image, and how to build it. */
-import { fullImageName } from "../../../../api/rules/images/image-name.ts";
+import { fullImageName } from "#api/rules/images/image-name.ts";
 import type { Project } from "../load/load-project.ts";
 import type { Place } from "../notes.ts";
 import { resolvePath } from "../project-files.ts";

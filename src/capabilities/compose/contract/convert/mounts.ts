@@ -1,7 +1,7 @@
 /** A service's mounts: named volumes, bind mounts and memory. */
-import { namePerBoardClaim } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { assert } from "../../../../lib/assert.ts";
-import { isWithin } from "../../../../lib/is-within.ts";
+import { namePerBoardClaim } from "#api/rules/volumes/per-board-claims.ts";
+import { assert } from "#lib/assert.ts";
+import { isWithin } from "#lib/is-within.ts";
 import {
   composeClaimSpec,
   copyAnnotation,

@@ -1,14 +1,14 @@
 /** Keeps the variables that the dashboard or `bramble values` has moved to a ConfigMap, where boards can have their own values. */
-import { textOfBase64 } from "../../../../api/meta/base64.ts";
-import { isPlainObject } from "../../../../api/meta/schema.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import { textOfBase64 } from "#api/meta/base64.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import {
   listContainers,
   setVariable,
   type TemplateContainer,
   unescapeDollars,
-} from "../../../../api/rules/template-containers.ts";
-import { nameVariablesObject } from "../../../rollouts/contract/values/variant.ts";
+} from "#api/rules/template-containers.ts";
+import { nameVariablesObject } from "#capabilities/rollouts/contract/values/variant.ts";
 
 /** A variable whose value is in a Secret of the project, and that goes into a ConfigMap all the same. */
 export interface ReadableVariable {

@@ -1,7 +1,7 @@
 /** Converts a service's host name, resolver settings and `extra_hosts` to the fields and annotations of its pod. */
 
-import { dnsLabel, dnsSubdomain } from "../../../../api/validation/names.ts";
-import { isAddress } from "../../../../lib/resolv-conf.ts";
+import { dnsLabel, dnsSubdomain } from "#api/validation/names.ts";
+import { isAddress } from "#lib/resolv-conf.ts";
 import { referToPodField } from "../pod-fields.ts";
 import {
   domainNameAnnotation,

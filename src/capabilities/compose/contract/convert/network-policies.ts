@@ -1,5 +1,5 @@
 /** Converts a project's networks to NetworkPolicies. The leader adds the members from other projects. */
-import { proxyNamespaces } from "../../../../api/rules/network-policy/proxy-peers.ts";
+import { proxyNamespaces } from "#api/rules/network-policy/proxy-peers.ts";
 import { appNameLabel } from "../annotations.ts";
 import { projectPolicySuffix } from "../networks.ts";
 import type { Conversion, Fields } from "./conversion.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const shop = `services:
   proxy: {image: a, networks: [front], ports: ["8000-8002:80-82", "53:53/udp", "127.0.0.1:9000:9000"]}

@@ -1,6 +1,6 @@
 /** Converts the names of Compose services to Services, whose addresses outlast the pods. */
 
-import { allPortsAnnotation } from "../../../../api/services/all-ports.ts";
+import { allPortsAnnotation } from "#api/services/all-ports.ts";
 import { aliasesAnnotation, appNameLabel, networkOfAnnotation, networksAnnotation } from "../annotations.ts";
 import { listMemberNames, type NetworkRequest } from "../networks.ts";
 import { boardJobCaller, type SiblingGroup, siblingNames } from "../siblings.ts";

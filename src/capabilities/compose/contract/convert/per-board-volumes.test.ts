@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 import { findAbandonedData } from "../left-data.ts";
 
 const global = (volumes: string) => `{image: db, volumes: [${volumes}], deploy: {mode: global}}`;

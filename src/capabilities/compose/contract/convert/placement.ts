@@ -1,12 +1,12 @@
 /** Which boards may run a pod, and which pods must stay together on the board with their data. */
 
-import { boardClaimName } from "../../../../api/rules/applications/board-claim.ts";
-import { type LabelRequirement, matchesRequirement } from "../../../../api/selectors/label-selector.ts";
-import { labelKey, labelValue } from "../../../../api/validation/names.ts";
-import { hashName } from "../../../../lib/hash-name.ts";
-import { isWithin } from "../../../../lib/is-within.ts";
-import { ownValue } from "../../../../lib/own-value.ts";
-import { hostnameLabel, nodesAnnotation, parseSelection } from "../../../rollouts/contract/values/variant.ts";
+import { boardClaimName } from "#api/rules/applications/board-claim.ts";
+import { type LabelRequirement, matchesRequirement } from "#api/selectors/label-selector.ts";
+import { labelKey, labelValue } from "#api/validation/names.ts";
+import { hostnameLabel, nodesAnnotation, parseSelection } from "#capabilities/rollouts/contract/values/variant.ts";
+import { hashName } from "#lib/hash-name.ts";
+import { isWithin } from "#lib/is-within.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { appNameLabel } from "../annotations.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";

@@ -1,8 +1,8 @@
 /** Converts the published ports of Compose services to Services and host ports. */
 
-import { shareAddressAnnotation } from "../../../../api/services/balancer-annotations.ts";
-import { allClients } from "../../../../api/services/board-service.ts";
-import { hostPortsMax, markedPortsMax } from "../../../../api/services/port-limits.ts";
+import { shareAddressAnnotation } from "#api/services/balancer-annotations.ts";
+import { allClients } from "#api/services/board-service.ts";
+import { hostPortsMax, markedPortsMax } from "#api/services/port-limits.ts";
 import type { Value } from "../value.ts";
 import type { Conversion, Fields } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";

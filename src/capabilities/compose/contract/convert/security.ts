@@ -1,6 +1,6 @@
 /** Users, groups, capabilities and kernel parameters. */
 
-import { ownValue } from "../../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { userAnnotation } from "../annotations.ts";
 import type { EngineSettings } from "../engine-settings.ts";
 import type { Value } from "../value.ts";

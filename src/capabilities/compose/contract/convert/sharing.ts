@@ -1,5 +1,5 @@
 /** What the containers of a pod share with others, where its template cannot say so. It goes into the lifecycle annotation. */
-import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import type { Lifecycle } from "../lifecycle.ts";
 import type { Value } from "../value.ts";
 import { listCommonVolumes, listWrittenVolumes } from "../written-data.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 import { readSiblingGroups } from "../siblings.ts";
 
 /** The names by which `caller` finds `db` on its own board. */

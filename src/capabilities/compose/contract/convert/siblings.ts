@@ -1,5 +1,5 @@
 /** Finds the global services that have a copy of another one on each of their boards, and so need no other board's. */
-import { type LabelRequirement, matchesRequirement } from "../../../../api/selectors/label-selector.ts";
+import { type LabelRequirement, matchesRequirement } from "#api/selectors/label-selector.ts";
 import type { Conversion } from "./conversion.ts";
 import { DraftPod } from "./draft-pod.ts";
 import { listBoardRequirements } from "./placement.ts";

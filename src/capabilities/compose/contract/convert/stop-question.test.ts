@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const convert = (services: string) => converted(`services: {${services}}`);
 const label = "bramble.io/may-stop-http: 80/free";

@@ -2,7 +2,7 @@
  * Reads Swarm's templates, such as `{{.Node.Hostname}}`. Other programs have the same braces, so only an action that
  * names `.Service`, `.Node` or `.Task` counts, and Swarm's way to write braces as text: ``{{`{{.Name}}`}}``.
  */
-import { ownValue } from "../../../../lib/own-value.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { type PodField, referToPodField } from "../pod-fields.ts";
 
 /** Plain text, or a field of the pod. */

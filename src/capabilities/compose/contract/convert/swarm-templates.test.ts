@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
-import { podObject } from "../../../../../test/support/agent/test-board.ts";
-import { converted, type TestFiles } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
-import { buildEnvironment } from "../../../../agent/pod/environment.ts";
-import { expandVariables } from "../../../../agent/pod/expand.ts";
-import { podHostname } from "../../../../agent/pod/pod-files.ts";
-import type { SliceView } from "../../../../agent/slice/slice-view.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
+import { buildEnvironment } from "#agent/pod/environment.ts";
+import { expandVariables } from "#agent/pod/expand.ts";
+import { podHostname } from "#agent/pod/pod-files.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
+import { converted, type TestFiles } from "#test/support/capabilities/compose/contract/converted.ts";
 import { changePodNames } from "../../board/change-pod-names.ts";
 
 /** Converts the service `meter`, and returns what its pod `meter-x7` has on the board `shed`. */

@@ -2,9 +2,9 @@
  * Gives Swarm's templates their values where Swarm expands them: in variables, the host name and the paths of mounts.
  * A text that is the same for all pods is replaced in the model. The others are kept in `Conversion.templates`.
  */
-import { envVarName } from "../../../../api/validation/names.ts";
-import { hashName } from "../../../../lib/hash-name.ts";
-import { ownValue } from "../../../../lib/own-value.ts";
+import { envVarName } from "#api/validation/names.ts";
+import { hashName } from "#lib/hash-name.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { fleetFilesRules } from "../earlier-rules.ts";
 import { podFieldPaths } from "../pod-fields.ts";
 import { Value } from "../value.ts";

@@ -1,7 +1,7 @@
 /** Reads the configuration files of the project's own Traefik, through the mounts that give them to its container. */
 import { parse as parseToml } from "smol-toml";
-import { isPlainObject } from "../../../../api/meta/schema.ts";
-import { isWithin } from "../../../../lib/is-within.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { isWithin } from "#lib/is-within.ts";
 import { relativePath, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
 import type { Conversion } from "./conversion.ts";

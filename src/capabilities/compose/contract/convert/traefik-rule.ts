@@ -1,5 +1,5 @@
 /** Parses the rule of a Traefik router. */
-import { dnsSubdomain } from "../../../../api/validation/names.ts";
+import { dnsSubdomain } from "#api/validation/names.ts";
 
 export interface Route {
   readonly host: string | undefined;

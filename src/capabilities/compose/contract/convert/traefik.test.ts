@@ -1,8 +1,8 @@
 /** A site that Traefik protects must not be open here. */
 import { expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
-import { readIngressSettings } from "../../../ingress/contract/ingress-settings.ts";
-import { readRoutePath } from "../../../ingress/contract/route-path.ts";
+import { readIngressSettings } from "#capabilities/ingress/contract/ingress-settings.ts";
+import { readRoutePath } from "#capabilities/ingress/contract/route-path.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const site = "routers.a.rule=Host(`a.example`)";
 const users = "middlewares.users.basicauth.users=ann:b";

@@ -1,6 +1,6 @@
 /** Converts Traefik's labels to Ingresses, which the boards' own proxy serves. */
-import { ownValue } from "../../../../lib/own-value.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { ownValue } from "#lib/own-value.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 function convert(keys: string) {
   const { all, notes } = converted(`services: {a: {image: a, ${keys}}}`);

@@ -1,6 +1,10 @@
 /** How a service is updated: `deploy.update_config`, and the labels that are settings of its workload. */
-import { autoRollbackAnnotation, pausedAnnotation, policyAnnotation } from "../../../rollouts/contract/annotations.ts";
-import { restartAnnotation } from "../../../rollouts/contract/values/variant.ts";
+import {
+  autoRollbackAnnotation,
+  pausedAnnotation,
+  policyAnnotation,
+} from "#capabilities/rollouts/contract/annotations.ts";
+import { restartAnnotation } from "#capabilities/rollouts/contract/values/variant.ts";
 import { fleetFilesRules } from "../earlier-rules.ts";
 import { parseDurationSeconds } from "../units.ts";
 import type { Value } from "../value.ts";

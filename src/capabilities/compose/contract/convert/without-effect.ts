@@ -1,5 +1,5 @@
 /** Reports every key that the conversion has not read, with advice on what to do instead. */
-import { nearestWord } from "../../../../lib/nearest-word.ts";
+import { nearestWord } from "#lib/nearest-word.ts";
 import type { Value } from "../value.ts";
 import type { Conversion } from "./conversion.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { converted, loaded } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted, loaded } from "#test/support/capabilities/compose/contract/converted.ts";
 import { lifecycleAnnotation } from "../lifecycle.ts";
 import { convertProject } from "./convert-project.ts";
 

@@ -1,16 +1,12 @@
 /** The workload of a pod: a Deployment, a DaemonSet or a Job, by the service's `deploy` and restart policy. */
 
-import {
-  describeInstruction,
-  findInstruction,
-  listInstructions,
-} from "../../../../api/rules/manifests/foreign-instructions.ts";
-import { labelKey } from "../../../../api/validation/names.ts";
-import { assert } from "../../../../lib/assert.ts";
-import { contentVersion } from "../../../../lib/content-version.ts";
-import { devicePrefix } from "../../../devices/contract/device-names.ts";
-import { contentAnnotation } from "../../../rollouts/contract/annotations.ts";
-import { questionAnnotations } from "../../../rollouts/contract/busy/annotations.ts";
+import { describeInstruction, findInstruction, listInstructions } from "#api/rules/manifests/foreign-instructions.ts";
+import { labelKey } from "#api/validation/names.ts";
+import { devicePrefix } from "#capabilities/devices/contract/device-names.ts";
+import { contentAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { questionAnnotations } from "#capabilities/rollouts/contract/busy/annotations.ts";
+import { assert } from "#lib/assert.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import { appNameLabel } from "../annotations.ts";
 import { lifecycleAnnotation, restartsWithAnnotation } from "../lifecycle.ts";
 import { parseDurationSeconds } from "../units.ts";

@@ -1,5 +1,5 @@
 /** Reads Compose files with their variables, `include` and `extends`, and merges them into one model. */
-import { tooDeepMessage } from "../../../../lib/nesting.ts";
+import { tooDeepMessage } from "#lib/nesting.ts";
 import type { Place } from "../notes.ts";
 import { parentFolder, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";

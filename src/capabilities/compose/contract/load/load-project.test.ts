@@ -1,7 +1,7 @@
 /** The expected models are those that `docker compose config` prints. */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the variables of Compose files
 import { describe, expect, it } from "vitest";
-import { loaded, type TestFiles } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { loaded, type TestFiles } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const servicesOf = (...given: Parameters<typeof loaded>) =>
   JSON.parse(JSON.stringify(loaded(...given).model.toPlainData())).services;

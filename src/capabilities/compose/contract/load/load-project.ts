@@ -1,5 +1,5 @@
 /** Resolves a project to the model that `docker compose config` prints. */
-import type { DecryptNow } from "../../../../api-machinery/sops/file-decrypter.ts";
+import type { DecryptNow } from "#api-machinery/sops/file-decrypter.ts";
 import { ComposeError, Notes } from "../notes.ts";
 import { baseName, type ProjectFiles, parentFolder, relativePath, resolvePath } from "../project-files.ts";
 import { Value } from "../value.ts";

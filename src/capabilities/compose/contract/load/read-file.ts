@@ -1,17 +1,17 @@
 /** Reads a project's text files, and parses a Compose file into values with their line numbers. */
 
 import { isAlias, isMap, isScalar, isSeq, type Node, Scalar } from "yaml";
-import { type EnvEntry, readEnvEntries } from "../../../../api-machinery/env-file/env-entries.ts";
-import type { DecryptedFile } from "../../../../api-machinery/sops/decrypt-file.ts";
-import type { DecryptNow } from "../../../../api-machinery/sops/file-decrypter.ts";
-import { isSopsFile } from "../../../../api-machinery/sops/is-sops-file.ts";
-import { parsePlainScalar } from "../../../../api-machinery/yaml/plain-value.ts";
-import { findUnquotedValues, refuseUnquotedValues } from "../../../../api-machinery/yaml/unquoted-values.ts";
-import { parseYaml, unknownAliasMessage, type YamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { nestingMax, tooDeepMessage } from "../../../../lib/nesting.ts";
-import { findPlaceholderProblem } from "../../../../lib/placeholder-file.ts";
-import { textOfBytes, UnreadableTextError } from "../../../../lib/text-of-bytes.ts";
+import { type EnvEntry, readEnvEntries } from "#api-machinery/env-file/env-entries.ts";
+import type { DecryptedFile } from "#api-machinery/sops/decrypt-file.ts";
+import type { DecryptNow } from "#api-machinery/sops/file-decrypter.ts";
+import { isSopsFile } from "#api-machinery/sops/is-sops-file.ts";
+import { parsePlainScalar } from "#api-machinery/yaml/plain-value.ts";
+import { findUnquotedValues, refuseUnquotedValues } from "#api-machinery/yaml/unquoted-values.ts";
+import { parseYaml, unknownAliasMessage, type YamlDocument } from "#api-machinery/yaml/yaml-document.ts";
+import { messageOf } from "#lib/errors.ts";
+import { nestingMax, tooDeepMessage } from "#lib/nesting.ts";
+import { findPlaceholderProblem } from "#lib/placeholder-file.ts";
+import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import { ComposeError, type Notes, type Place } from "../notes.ts";
 import type { ProjectFiles } from "../project-files.ts";
 import { Value } from "../value.ts";

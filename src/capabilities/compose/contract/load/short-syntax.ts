@@ -1,5 +1,5 @@
 /** Converts the short syntax of ports, mounts, devices and commands to the long syntax. */
-import { splitShellWords } from "../../../../lib/split-shell-words.ts";
+import { splitShellWords } from "#lib/split-shell-words.ts";
 import { resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
 

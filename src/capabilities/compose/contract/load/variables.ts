@@ -1,6 +1,6 @@
 /** Variables: `.env` files, and their interpolation (Compose specification, "Interpolation" and "Env_file format"). */
-import { tooDeepMessage } from "../../../../lib/nesting.ts";
-import { findTightComment, isPasswordName } from "../../../../lib/typed-password.ts";
+import { tooDeepMessage } from "#lib/nesting.ts";
+import { findTightComment, isPasswordName } from "#lib/typed-password.ts";
 import { ComposeError, type Notes, type Place, type Secrecy } from "../notes.ts";
 import type { Value } from "../value.ts";
 import type { FileReader } from "./read-file.ts";

@@ -1,8 +1,8 @@
 /** `volumes_from`: gives a pod the claims that keep the `VOLUME`s of other services' images. */
 
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { borrowedVolumePrefix } from "../../../../api/pod-claims.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { borrowedVolumePrefix } from "#api/pod-claims.ts";
 import { appNameLabel } from "../../contract/annotations.ts";
 import { readImageVolumeRecord, unmountedVolumePaths } from "../../contract/image-volumes.ts";
 import { lifecycleAnnotation } from "../../contract/lifecycle.ts";

@@ -1,18 +1,15 @@
 /** Finds the Compose service of a pod, and gives new pods the claims for their images' `VOLUME`s. */
-import { ApiError } from "../../../../api/api-error.ts";
-import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { jobResource } from "../../../../api/kinds/batch/job.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { podOwner } from "../../../../api/rules/pod-owner.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import type { Informer } from "../../../../client/informer.ts";
-import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
+import { ApiError } from "#api/api-error.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { Informer } from "#client/informer.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { lifecycleAnnotation } from "../../contract/lifecycle.ts";
 import { withBoardsOfBorrowers, withBorrowedVolumes } from "./borrowed-volumes.ts";

@@ -1,14 +1,14 @@
 /** Decides which claims keep the `VOLUME`s of a Compose service's image, and which pod gets which. */
 
-import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
-import type { Deployment } from "../../../../api/kinds/apps/deployment.ts";
-import type { Job } from "../../../../api/kinds/batch/job.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
-import { ownBoardLabel } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { contentVersion } from "../../../../lib/content-version.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { ownBoardLabel } from "#api/rules/volumes/per-board-claims.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import {
   annotationItems,
   appNameLabel,

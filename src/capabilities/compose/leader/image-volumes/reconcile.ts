@@ -3,20 +3,17 @@
  * them, and those that wait to borrow them. Their containers have not run, so they have no data.
  */
 
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { waitForDeletion } from "../../../../client/wait-for-deletion.ts";
-import { removeJobFinalizers } from "../../../../controllers/job/release-pods.ts";
-import { messageOf } from "../../../../lib/errors.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { waitForDeletion } from "#client/wait-for-deletion.ts";
+import { removeJobFinalizers } from "#controllers/job/release-pods.ts";
+import { messageOf } from "#lib/errors.ts";
 import { appNameLabel } from "../../contract/annotations.ts";
 import {
   imageVolumePrefix,

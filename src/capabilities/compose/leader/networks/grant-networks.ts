@@ -2,21 +2,21 @@
  * The admission step that decides to which namespace each network of a Service belongs. Joining a network of another
  * namespace needs a right there. The decision is stored on the Service, so it outlasts the network's owner.
  */
-import { ApiError } from "../../../../api/api-error.ts";
-import { isService } from "../../../../api/kinds/kind-guards.ts";
-import { namespaceResource } from "../../../../api/kinds/namespace.ts";
-import { type Service, serviceResource } from "../../../../api/kinds/service.ts";
-import { forbidden } from "../../../../api/validation/cause.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isService } from "#api/kinds/kind-guards.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import { forbidden } from "#api/validation/cause.ts";
 import type {
   AdmissionContext,
   AdmissionRequest,
   MutatingStep,
   ObjectAdmissionRequest,
-} from "../../../../apiserver/admission/admission.ts";
-import { hasRight } from "../../../../apiserver/admission/has-right.ts";
-import { objectKey } from "../../../../apiserver/storage/object-key.ts";
-import { readCollection } from "../../../../apiserver/storage/object-store.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+} from "#apiserver/admission/admission.ts";
+import { hasRight } from "#apiserver/admission/has-right.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
+import { sameJson } from "#lib/same-json.ts";
 import {
   type GrantedNetwork,
   isNamedAfterNamespace,

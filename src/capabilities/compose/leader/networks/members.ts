@@ -1,6 +1,6 @@
 /** Finds the Services that put pods on Compose networks. */
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { Service } from "../../../../api/kinds/service.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
 import { appNameLabel } from "../../contract/annotations.ts";
 import { type Membership, readMembership } from "../../contract/networks.ts";
 

@@ -1,16 +1,16 @@
 /** Keeps a pod with `network_mode: container:` on the board of its host: the pod whose network it uses. */
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { serviceResource } from "../../../../api/kinds/service.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import { isPending } from "../../../../scheduler/scheduler.ts";
-import type { SchedulerPlugin } from "../../../../scheduler/scheduler-plugin.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { isPending } from "#scheduler/scheduler.ts";
+import type { SchedulerPlugin } from "#scheduler/scheduler-plugin.ts";
 import { networkOfAnnotation } from "../../contract/annotations.ts";
 import { isPodOfMember, listMembers } from "./members.ts";
 

@@ -1,6 +1,6 @@
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import type { ControllerExtension } from "../../../../controllers/controller-extension.ts";
-import type { SchedulerExtension } from "../../../../scheduler/scheduler-plugin.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { ControllerExtension } from "#controllers/controller-extension.ts";
+import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
 import { followNetworkHosts } from "./network-hosts.ts";
 import { sharedNetworksController } from "./reconcile.ts";
 

@@ -1,5 +1,5 @@
 /** Plans the NetworkPolicy that connects a Compose service with the other projects on its networks. */
-import type { NetworkPolicyPeer } from "../../../../api/kinds/networking/network-policy.ts";
+import type { NetworkPolicyPeer } from "#api/kinds/networking/network-policy.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { isNamedAfterNamespace } from "../../contract/networks.ts";
 import type { Member } from "./members.ts";

@@ -1,9 +1,9 @@
 /** Computes the name settings that a voter adds to a Compose service's pod when it sends the pod to its board. */
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { Service } from "../../../../api/kinds/service.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { readAllPorts } from "../../../../api/services/all-ports.ts";
-import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "../../../../api/services/cluster-dns.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { readAllPorts } from "#api/services/all-ports.ts";
+import { clusterDomain, ownNamesAnnotation, searchDomainsAnnotation } from "#api/services/cluster-dns.ts";
 import { appNameLabel } from "../../contract/annotations.ts";
 import { formatNetworkDomain, formatNetworkKey } from "../../contract/networks.ts";
 import { boardJobCaller, formatSiblingDomain, readSiblingGroups } from "../../contract/siblings.ts";

@@ -1,13 +1,13 @@
 /** Keeps a NetworkPolicy for each Compose service that shares a network with another project. */
-import { networkPolicyResource } from "../../../../api/kinds/networking/network-policy.ts";
-import { type Service, serviceResource } from "../../../../api/kinds/service.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, oldAndNewObjects, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { controllerReference } from "../../../../controllers/pod-from-template.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
+import { type Service, serviceResource } from "#api/kinds/service.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, oldAndNewObjects, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { controllerReference } from "#controllers/pod-from-template.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { formatNetworkKey, projectPolicySuffix } from "../../contract/networks.ts";
 import { listMembers, type Member } from "./members.ts";
 import { describeMissedNetworks, planSharedNetworks } from "./plan.ts";

@@ -3,8 +3,8 @@
  * such Services too, and restore them. Their rights must not fulfil that request.
  */
 import { z } from "zod";
-import type { ObjectAdmissionRequest } from "../../../../apiserver/admission/admission.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import type { ObjectAdmissionRequest } from "#apiserver/admission/admission.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { type NetworkGrant, type NetworkRequest, networkGrant, networkRequest } from "../../contract/networks.ts";
 
 const appliedSchema = z.object({ metadata: z.object({ annotations: z.record(z.string(), z.unknown()) }) });

@@ -1,26 +1,22 @@
 /** Decides which claims of its own a board needs, and when a running pod gets them in place of its folders. */
-import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { Volume } from "../../../../api/kinds/volume.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { claimsOfPod } from "../../../../api/pod-claims.ts";
-import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
-import {
-  hasFormerFolders,
-  readFormerFolder,
-  withClaimsForFolders,
-} from "../../../../api/rules/volumes/former-folders.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { hasFormerFolders, readFormerFolder, withClaimsForFolders } from "#api/rules/volumes/former-folders.ts";
 import {
   namePerBoardClaim,
   ownBoardLabel,
   ownBoardOf,
   perBoardClaimsAnnotation,
   readPerBoardVolumes,
-} from "../../../../api/rules/volumes/per-board-claims.ts";
-import { localClassName } from "../../../../api/rules/volumes/storage-class-name.ts";
-import { selectedNodeAnnotation } from "../../../../api/volume-names.ts";
+} from "#api/rules/volumes/per-board-claims.ts";
+import { localClassName } from "#api/rules/volumes/storage-class-name.ts";
+import { selectedNodeAnnotation } from "#api/volume-names.ts";
 import { composeClaimSpec, projectLabel } from "../../contract/annotations.ts";
 import { externalAnnotation, listExternalClaims } from "../../contract/separate-project.ts";
 

@@ -2,28 +2,25 @@
  * Creates each board's own claims with its first pod. They have no owner, so they outlive the service like any volume.
  * A key is `<namespace>/<board>`.
  */
-import { type DaemonSet, daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
-import { type Node, nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { isPodActive } from "../../../../api/kinds/pod-state.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
-import { hasSameFolders, listFormerNamespaces } from "../../../../api/rules/volumes/former-folders.ts";
-import { namePerBoardClaim, ownBoardOf, readPerBoardVolumes } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { hadDirectory } from "../../../volumes/contract/volume-creation.ts";
+import { type DaemonSet, daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { hasSameFolders, listFormerNamespaces } from "#api/rules/volumes/former-folders.ts";
+import { namePerBoardClaim, ownBoardOf, readPerBoardVolumes } from "#api/rules/volumes/per-board-claims.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { hadDirectory } from "#capabilities/volumes/contract/volume-creation.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { messageOf } from "#lib/errors.ts";
 import { projectLabel } from "../../contract/annotations.ts";
 import type { ComposeServices } from "../image-volumes/compose-services.ts";
 import { listFormerFolders, needsLabels, planClaimsForFolders, planPerBoardClaims } from "./plan.ts";

@@ -1,6 +1,6 @@
 /** Finds the usual causes for which another word than the author meant is read as the image. */
-import { isImageName } from "../../../../api/rules/images/image-name.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import { isImageName } from "#api/rules/images/image-name.ts";
+import { UsageError } from "#lib/errors.ts";
 import { isSwitch, type RunWords } from "./read-options.ts";
 import type { ShellCommand } from "./split-commands.ts";
 

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are the variables of shells
 /** Lines as web pages print them. Each is read as its author means it, or the user is told the cause. */
 import { expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 import { checkForm } from "../check-form.ts";
 import { noHeldPorts } from "../choose-ports.ts";
 import { emptyImageForm, type ImageForm } from "../image-form.ts";

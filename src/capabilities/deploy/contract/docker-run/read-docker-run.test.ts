@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are the variables of Compose and of shells
 import { expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 import { checkForm } from "../check-form.ts";
 import { noHeldPorts } from "../choose-ports.ts";
 import { emptyImageForm } from "../image-form.ts";

@@ -1,7 +1,8 @@
 /** Fills in the form from a `docker run` line. Nothing of the line is run. */
-import { UsageError } from "../../../../lib/errors.ts";
-import { ownValue } from "../../../../lib/own-value.ts";
-import { toKubernetesName } from "../../../compose/contract/convert/conversion.ts";
+
+import { toKubernetesName } from "#capabilities/compose/contract/convert/conversion.ts";
+import { UsageError } from "#lib/errors.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { webPorts } from "../choose-ports.ts";
 import { asKeys, asList, toLiteral } from "../compose-data.ts";
 import { chooseApplicationName, type ImageForm, type PortRow } from "../image-form.ts";

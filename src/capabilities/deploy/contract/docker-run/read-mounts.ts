@@ -1,5 +1,5 @@
 /** Turns `--volume` and `--mount` into the mounts of a Compose service. */
-import { toKubernetesName } from "../../../compose/contract/convert/conversion.ts";
+import { toKubernetesName } from "#capabilities/compose/contract/convert/conversion.ts";
 import { nameFolderVolume } from "../check-form.ts";
 import { type Keys, toLiteral, withoutEmpty } from "../compose-data.ts";
 import { type Doubt, describeDoubt } from "./doubts.ts";

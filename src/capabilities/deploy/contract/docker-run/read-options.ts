@@ -1,6 +1,6 @@
 /** Reads the words after `docker run`: its options, the image, and the command. */
-import { UsageError } from "../../../../lib/errors.ts";
-import { ownValue } from "../../../../lib/own-value.ts";
+import { UsageError } from "#lib/errors.ts";
+import { ownValue } from "#lib/own-value.ts";
 import type { Doubt, Word } from "./doubts.ts";
 
 export interface RunOption {

@@ -1,5 +1,5 @@
 /** Splits pasted shell text into commands and their words. It expands nothing, and marks what a shell would read otherwise. */
-import { UsageError } from "../../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type Doubt, findDoubtsInText, type Word } from "./doubts.ts";
 
 export interface ShellCommand {

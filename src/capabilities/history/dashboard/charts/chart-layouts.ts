@@ -1,5 +1,5 @@
 /** Which measures share a chart, and how their values and times are written. */
-import { formatBytes } from "../../../../dashboard/state/format-values.ts";
+import { formatBytes } from "#dashboard/state/format-values.ts";
 import type { ChartRange, Measure } from "../../contract/charts.ts";
 
 export interface ChartLayout {

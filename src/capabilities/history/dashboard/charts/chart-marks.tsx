@@ -1,6 +1,6 @@
 /** The entries of the history above a chart. A mark shows its words on hover, focus or a tap. */
 import { useState } from "preact/hooks";
-import type { HistoryEntry } from "../../../../protocol/telemetry/history-entry.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 import { describeDuration } from "../../contract/wording.ts";
 import { formatMoment } from "./chart-layouts.ts";
 

@@ -1,8 +1,8 @@
 /** One chart, with its marks. Its caption has the latest values, or those under the pointer. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import Plot from "uplot";
-import { paint } from "../../../../dashboard/parts/theme.ts";
-import type { HistoryEntry } from "../../../../protocol/telemetry/history-entry.ts";
+import { paint } from "#dashboard/parts/theme.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 import type { ChartRange, Charts } from "../../contract/charts.ts";
 import { type ChartLayout, formatMoment } from "./chart-layouts.ts";
 import { ChartMarks, placeMarks } from "./chart-marks.tsx";

@@ -1,9 +1,9 @@
 /** The charts of a board or an application, for an hour, a day or a month, with the entries of its history. */
 import { signal } from "@preact/signals";
-import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
-import { Choices } from "../../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import type { HistoryEntry } from "../../../../protocol/telemetry/history-entry.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { Choices } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 import {
   type ChartRange,
   type ChartSubject,

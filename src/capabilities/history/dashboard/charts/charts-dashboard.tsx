@@ -1,6 +1,6 @@
 /** Adds the charts to the pages of boards and applications. */
-import type { DashboardExtension } from "../../../../dashboard/extension.tsx";
-import { onDemand } from "../../../../dashboard/parts/on-demand.tsx";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
 
 const ChartsCard = onDemand(() => import("./charts-card.tsx").then((code) => code.ChartsCard));
 

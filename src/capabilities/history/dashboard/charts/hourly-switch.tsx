@@ -1,10 +1,10 @@
 /** The switch that saves the charts each hour. Users who may not change it only see its state. */
 import { useEffect, useState } from "preact/hooks";
-import { ApiError } from "../../../../api/api-error.ts";
-import { apiPath } from "../../../../api/api-path.ts";
-import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
-import { errorMessage, notAllowed, showNotice, useIsAllowed } from "../../../../dashboard/parts/actions.tsx";
-import { session } from "../../../../dashboard/store.ts";
+import { ApiError } from "#api/api-error.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { errorMessage, notAllowed, showNotice, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { session } from "#dashboard/store.ts";
 import { historySettingsMap, savesHourlyKey } from "../../contract/chart-settings.ts";
 
 const configMaps = { resource: "configmaps", namespace: historySettingsMap.namespace };

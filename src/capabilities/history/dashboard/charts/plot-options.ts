@@ -1,6 +1,6 @@
 /** How uPlot draws a chart: the means as a line, and a band from there up to the peaks. A step without samples is a gap. */
 import type Plot from "uplot";
-import { cssColour } from "../../../../dashboard/parts/theme.ts";
+import { cssColour } from "#dashboard/parts/theme.ts";
 import type { ChartRange } from "../../contract/charts.ts";
 import { type ChartLayout, formatTick } from "./chart-layouts.ts";
 

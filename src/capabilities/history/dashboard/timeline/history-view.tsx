@@ -1,9 +1,9 @@
 /** The history of the fleet, of a board (`boards/NAME`) or of an application (`applications/NAMESPACE/NAME`). */
 import { useSignal } from "@preact/signals";
-import { Choices, Filter, Nothing, Page } from "../../../../dashboard/parts/page.tsx";
-import { Answered } from "../../../../dashboard/parts/use-answer.tsx";
-import { hidden } from "../../../../dashboard/store.ts";
-import type { HistoryEntry } from "../../../../protocol/telemetry/history-entry.ts";
+import { Choices, Filter, Nothing, Page } from "#dashboard/parts/page.tsx";
+import { Answered } from "#dashboard/parts/use-answer.tsx";
+import { hidden } from "#dashboard/store.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 import type { HistoryFilter } from "../../contract/read-history.ts";
 import { Timeline } from "./timeline.tsx";
 import { HistoryNotes } from "./timeline-card.tsx";

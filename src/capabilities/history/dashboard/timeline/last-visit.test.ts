@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { HistoryEntry } from "../../../../protocol/telemetry/history-entry.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 import { noteVisit, pickNews } from "./last-visit.ts";
 
 const hourMs = 3_600_000;

@@ -1,7 +1,7 @@
 /** Tells one visit of the first page from the next, and picks the news between them. Pure. */
 import { z } from "zod";
-import { mergeByCause } from "../../../../dashboard/state/merge-by-cause.ts";
-import type { HistoryEntry } from "../../../../protocol/telemetry/history-entry.ts";
+import { mergeByCause } from "#dashboard/state/merge-by-cause.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 
 /** A reload, or a look at other pages, continues the visit. */
 const pauseMsMax = 30 * 60_000;

@@ -1,6 +1,6 @@
 /** The first page's news: what has happened since this user last had that page open in this browser. */
-import { hidden, session } from "../../../../dashboard/store.ts";
-import { parseJsonOrUndefined } from "../../../../lib/parse-json.ts";
+import { hidden, session } from "#dashboard/store.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
 import type { HistoryFilter } from "../../contract/read-history.ts";
 import { noteVisit, pickNews, type Visit } from "./last-visit.ts";
 import { TimelineCard } from "./timeline-card.tsx";

@@ -1,6 +1,6 @@
 /** A few entries on another page, with a link to all of them. */
-import { type Answer, Answered } from "../../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../../dashboard/routes.ts";
+import { type Answer, Answered } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
 import type { HistoryPage } from "../../contract/read-history.ts";
 import { listHistoryNotes } from "../../contract/wording.ts";
 import { Timeline } from "./timeline.tsx";

@@ -1,6 +1,6 @@
 /** Adds the history to the dashboard: its page, and its sections on other pages. */
-import type { DashboardExtension } from "../../../../dashboard/extension.tsx";
-import { onDemand } from "../../../../dashboard/parts/on-demand.tsx";
+import type { DashboardExtension } from "#dashboard/extension.tsx";
+import { onDemand } from "#dashboard/parts/on-demand.tsx";
 
 const loadSections = () => import("./timeline-sections.tsx");
 

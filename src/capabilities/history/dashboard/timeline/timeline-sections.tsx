@@ -1,8 +1,8 @@
 /** The latest entries on the pages of a board and an application, and under Attention. */
-import { Answered } from "../../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../../dashboard/routes.ts";
-import type { ApplicationState } from "../../../../dashboard/state/applications.ts";
-import { hidden } from "../../../../dashboard/store.ts";
+import { Answered } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import type { ApplicationState } from "#dashboard/state/applications.ts";
+import { hidden } from "#dashboard/store.ts";
 import { Timeline } from "./timeline.tsx";
 import { HistoryNotes, TimelineCard } from "./timeline-card.tsx";
 import { daySeconds, useHistory } from "./use-history.ts";

@@ -1,8 +1,8 @@
 /** Entries of the history, newest first, under their days. */
-import { omitDefaultNamespace } from "../../../../dashboard/state/omit-default-namespace.ts";
-import type { Tone } from "../../../../dashboard/state/tone.ts";
-import { hash } from "../../../../dashboard/store.ts";
-import type { HistoryEntry } from "../../../../protocol/telemetry/history-entry.ts";
+import { omitDefaultNamespace } from "#dashboard/state/omit-default-namespace.ts";
+import type { Tone } from "#dashboard/state/tone.ts";
+import { hash } from "#dashboard/store.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 import { describeDuration } from "../../contract/wording.ts";
 
 const tones: Readonly<Record<HistoryEntry["severity"], Tone>> = { info: "quiet", warning: "warning", critical: "bad" };

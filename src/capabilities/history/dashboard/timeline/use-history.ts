@@ -1,7 +1,7 @@
 /** Reads the history for a view, and again when its topic tells of an entry. */
 import { useEffect, useState } from "preact/hooks";
-import { type Answer, useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import { connection, historyNews } from "../../../../dashboard/store.ts";
+import { type Answer, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { connection, historyNews } from "#dashboard/store.ts";
 import { type HistoryFilter, type HistoryPage, readHistory } from "../../contract/read-history.ts";
 
 export const daySeconds = 86_400;

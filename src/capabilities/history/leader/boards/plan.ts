@@ -1,6 +1,6 @@
 /** A board's note as an entry of the history. Pure. */
-import { nameApplication } from "../../../../api/rules/applications/application-name.ts";
-import { formatDuration } from "../../../../lib/duration-text.ts";
+import { nameApplication } from "#api/rules/applications/application-name.ts";
+import { formatDuration } from "#lib/duration-text.ts";
 import type { BoardNote, Happening, StartCause } from "../../contract/board-notes.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 

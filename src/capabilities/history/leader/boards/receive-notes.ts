@@ -1,6 +1,6 @@
 /** A voter records the notes of its boards, and confirms them once they are stored. */
-import { jsonAs } from "../../../../lib/parse-json.ts";
-import type { BoardLinks } from "../../../../protocol/board-link.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { BoardLinks } from "#protocol/board-link.ts";
 import { type BoardNote, handInSchema, parseNotes } from "../../contract/board-notes.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 import type { FleetHistory } from "../record/fleet-history.ts";

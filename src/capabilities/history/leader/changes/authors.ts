@@ -1,8 +1,8 @@
 /** Tells whose writes the history records, and what it calls them. Pure. */
-import type { ObjectWrite } from "../../../../apiserver/api-plugin.ts";
-import { nodeOf, serviceAccountOf } from "../../../../apiserver/authentication/well-known-groups.ts";
-import { accessGrants } from "../../../../protocol/access/account-grants.ts";
-import { dashboardAccount } from "../../../../protocol/dashboard-sign-in.ts";
+import type { ObjectWrite } from "#apiserver/api-plugin.ts";
+import { nodeOf, serviceAccountOf } from "#apiserver/authentication/well-known-groups.ts";
+import { accessGrants } from "#protocol/access/account-grants.ts";
+import { dashboardAccount } from "#protocol/dashboard-sign-in.ts";
 import type { Author } from "./plan.ts";
 
 /** Returns undefined for the fleet's own controllers and for boards. */

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { HistoryFleet } from "../../../../../test/support/history/history-fleet.ts";
-import { tokenSecretName, tokenSecretType } from "../../../../api/board-token.ts";
-import type { ApiRequest, Identity } from "../../../../api/exchange.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { accessGrants, buildGrant } from "../../../../protocol/access/account-grants.ts";
-import { dashboardAccount } from "../../../../protocol/dashboard-sign-in.ts";
+import { tokenSecretName, tokenSecretType } from "#api/board-token.ts";
+import type { ApiRequest, Identity } from "#api/exchange.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { accessGrants, buildGrant } from "#protocol/access/account-grants.ts";
+import { dashboardAccount } from "#protocol/dashboard-sign-in.ts";
+import { HistoryFleet } from "#test/support/history/history-fleet.ts";
 
 const groups = ["system:masters"];
 const anna = { user: "system:serviceaccount:bramble-access:anna", groups };

@@ -1,10 +1,10 @@
 /** Gathers each author's writes on this voter, so that one apply is one entry and a busy program gives few. */
-import type { ObjectWrite } from "../../../../apiserver/api-plugin.ts";
-import type { StreamedChange } from "../../../../apiserver/streams/upgrade.ts";
-import type { Clock } from "../../../../lib/clock.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { fnv1a } from "../../../../lib/fnv.ts";
-import { Rates } from "../../../../lib/rates.ts";
+import type { ObjectWrite } from "#apiserver/api-plugin.ts";
+import type { StreamedChange } from "#apiserver/streams/upgrade.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { fnv1a } from "#lib/fnv.ts";
+import { Rates } from "#lib/rates.ts";
 import type { History } from "../../contract/draft.ts";
 import { findAuthor, nameUser } from "./authors.ts";
 import { describeRestore } from "./claim-restore.ts";

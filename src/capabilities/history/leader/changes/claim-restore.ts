@@ -1,9 +1,9 @@
 /** The entry of a claim's restore. It comes from the leader's own write, because a claim does not show who annotated it. Pure. */
 
-import { isClaim } from "../../../../api/kinds/kind-guards.ts";
-import { findGroup } from "../../../../api/rules/applications/application-ref.ts";
-import type { ObjectWrite } from "../../../../apiserver/api-plugin.ts";
-import { restoredAnnotation, restoreFailureAnnotation } from "../../../volumes/contract/volume-names.ts";
+import { isClaim } from "#api/kinds/kind-guards.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import type { ObjectWrite } from "#apiserver/api-plugin.ts";
+import { restoredAnnotation, restoreFailureAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 
 /** A restore is tried until it succeeds, so only its first failure is recorded. */

@@ -1,13 +1,13 @@
 /** Reduces a write to the few words that the history may keep of it. Pure. */
-import { tokenNamespace, tokenSecretType } from "../../../../api/board-token.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { findGroup, workloadResourceNames } from "../../../../api/rules/applications/application-ref.ts";
-import type { ObjectWrite } from "../../../../apiserver/api-plugin.ts";
-import { serviceAccountUser } from "../../../../apiserver/authentication/well-known-groups.ts";
-import { accessGrants, telemetryGrants } from "../../../../protocol/access/account-grants.ts";
-import { dashboardAccount } from "../../../../protocol/dashboard-sign-in.ts";
-import { keptSecretType } from "../../../compose/contract/annotations.ts";
+import { tokenNamespace, tokenSecretType } from "#api/board-token.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { findGroup, workloadResourceNames } from "#api/rules/applications/application-ref.ts";
+import type { ObjectWrite } from "#apiserver/api-plugin.ts";
+import { serviceAccountUser } from "#apiserver/authentication/well-known-groups.ts";
+import { keptSecretType } from "#capabilities/compose/contract/annotations.ts";
+import { accessGrants, telemetryGrants } from "#protocol/access/account-grants.ts";
+import { dashboardAccount } from "#protocol/dashboard-sign-in.ts";
 import { nameUser } from "./authors.ts";
 import { listDifferences, listImagesAndPodChanges, readField } from "./differences.ts";
 import type { Author, ObjectChange } from "./plan.ts";

@@ -1,20 +1,20 @@
 /** Lists what a write has changed. It names fields and keys, and shows only images, numbers of pods and boards' labels. Pure. */
 
-import { isNode } from "../../../../api/kinds/kind-guards.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { isPlainObject } from "../../../../api/meta/schema.ts";
-import { composeProjectLabel } from "../../../../api/rules/applications/application-ref.ts";
-import { revisionTemplateSchema } from "../../../../api/rules/workload-revisions.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { isNode } from "#api/kinds/kind-guards.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { revisionTemplateSchema } from "#api/rules/workload-revisions.ts";
 import {
   approvedAnnotation,
   pausedAnnotation,
   policyAnnotation,
   readBooleanAnnotation,
-} from "../../../rollouts/contract/annotations.ts";
-import { listTemplateChanges } from "../../../rollouts/contract/history/template-changes.ts";
-import { discardAnnotation } from "../../../volumes/contract/volume-names.ts";
-import { volumeReportOf } from "../../../volumes/contract/volume-report.ts";
+} from "#capabilities/rollouts/contract/annotations.ts";
+import { listTemplateChanges } from "#capabilities/rollouts/contract/history/template-changes.ts";
+import { discardAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { volumeReportOf } from "#capabilities/volumes/contract/volume-report.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 /** Bramble's own annotations are mostly orders, whose results have entries. The others are the clients' bookkeeping. */
 const hiddenAnnotation = /^((kubectl\.|deployment\.)?kubernetes\.io|meta\.helm\.sh|bramble\.io)\//;

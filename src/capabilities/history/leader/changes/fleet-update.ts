@@ -1,11 +1,11 @@
 /** The fleet's own writes to a workload that the history records: it takes a newer image, or undoes a version. Pure. */
 
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { nameApplication } from "../../../../api/rules/applications/application-name.ts";
-import { findGroup } from "../../../../api/rules/applications/application-ref.ts";
-import { takenUpdatesAnnotation } from "../../../../api/rules/one-writer.ts";
-import type { ObjectWrite } from "../../../../apiserver/api-plugin.ts";
-import { undoneAnnotation } from "../../../rollouts/contract/annotations.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { nameApplication } from "#api/rules/applications/application-name.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { takenUpdatesAnnotation } from "#api/rules/one-writer.ts";
+import type { ObjectWrite } from "#apiserver/api-plugin.ts";
+import { undoneAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 import { findTemplate, listImagesAndPodChanges, readField } from "./differences.ts";
 

@@ -1,5 +1,5 @@
 /** Turns the changes that one author has made in one go into a few entries. Pure. */
-import { nameApplication } from "../../../../api/rules/applications/application-name.ts";
+import { nameApplication } from "#api/rules/applications/application-name.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 
 export interface Author {

@@ -1,6 +1,6 @@
 /** A board's series: its values from a measurement, and the topic `history` from it. */
 
-import type { NodeHistory, NodeMetrics } from "../../../../protocol/telemetry/node-telemetry.ts";
+import type { NodeHistory, NodeMetrics } from "#protocol/telemetry/node-telemetry.ts";
 import { type ChartRange, chartRanges } from "../../contract/charts.ts";
 import { type Series, stepAt } from "./series.ts";
 

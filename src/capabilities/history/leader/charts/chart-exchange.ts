@@ -3,10 +3,10 @@
  * when somebody looks at it, so charts that nobody reads cost no traffic. Earlier releases ignore these messages.
  */
 import { z } from "zod";
-import { type Clock, endsWithin } from "../../../../lib/clock.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
-import type { VoterTelemetryCarrier } from "../../../../protocol/telemetry/carriers.ts";
+import { type Clock, endsWithin } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { VoterTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
 import type { ChartRange } from "../../contract/charts.ts";
 import { excerptSchema } from "./excerpt.ts";
 import type { SeriesTable } from "./series-table.ts";

@@ -1,9 +1,9 @@
 /** Saves a voter's series, and reads them again. A save adds only the steps that have changed since the last one. */
-import type { Environment } from "../../../../client/controller.ts";
-import { delay } from "../../../../lib/clock.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { lifetimes } from "../../../../lib/lifetimes.ts";
+import type { Environment } from "#client/controller.ts";
+import { delay } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import type { Excerpt } from "./excerpt.ts";
 import { savedRanges } from "./series.ts";
 import type { SeriesTable } from "./series-table.ts";

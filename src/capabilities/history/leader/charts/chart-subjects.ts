@@ -1,18 +1,18 @@
 /** Finds the keys of series from the fleet's objects. */
-import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../../../api/kinds/apps/stateful-set.ts";
-import { cronJobResource } from "../../../../api/kinds/batch/cron-job.ts";
-import { jobResource } from "../../../../api/kinds/batch/job.ts";
-import { namespaceResource } from "../../../../api/kinds/namespace.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { findGroup } from "../../../../api/rules/applications/application-ref.ts";
-import { podOwner } from "../../../../api/rules/pod-owner.ts";
-import { type ObjectCache, objectKey } from "../../../../client/object-cache.ts";
-import type { SharedInformers } from "../../../../client/shared-informers.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { type ObjectCache, objectKey } from "#client/object-cache.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 import type { ChartSubject } from "../../contract/charts.ts";
 import { applicationSeriesKey, boardKey } from "./series-table.ts";
 

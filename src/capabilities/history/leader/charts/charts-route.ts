@@ -1,6 +1,6 @@
 /** Serves the charts to those who may read the topics of boards, or of the application's pods. */
-import { ApiError } from "../../../../api/api-error.ts";
-import type { ApiPlugin } from "../../../../apiserver/api-plugin.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
 import { chartsPath, chartsQuerySchema, type ReadCharts } from "../../contract/charts.ts";
 
 export function chartsRoutePlugin(read: ReadCharts): ApiPlugin {

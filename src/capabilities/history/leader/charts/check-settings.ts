@@ -1,11 +1,11 @@
 /** Refuses a setting of the history that would silently do nothing. */
-import { ApiError } from "../../../../api/api-error.ts";
-import type { ConfigMap } from "../../../../api/kinds/config-map.ts";
-import { isConfigMap } from "../../../../api/kinds/kind-guards.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { forbidden } from "../../../../api/validation/cause.ts";
-import { forKind } from "../../../../apiserver/admission/admission.ts";
-import type { ApiPlugin } from "../../../../apiserver/api-plugin.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ConfigMap } from "#api/kinds/config-map.ts";
+import { isConfigMap } from "#api/kinds/kind-guards.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { forbidden } from "#api/validation/cause.ts";
+import { forKind } from "#apiserver/admission/admission.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
 import { historySettingsMap, savesHourlyKey } from "../../contract/chart-settings.ts";
 
 function isSettings(object: ApiObject): object is ConfigMap {

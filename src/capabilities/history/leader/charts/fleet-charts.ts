@@ -1,12 +1,12 @@
 /** A voter's charts. Every voter hears every board's measurements, so an election or an offline board takes none away. */
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import type { Environment } from "../../../../client/controller.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import type { SharedInformers } from "../../../../client/shared-informers.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import type { BoardTelemetry } from "../../../../protocol/telemetry/carriers.ts";
-import type { Attentions } from "../../../../telemetry/attention/attention-watch.ts";
-import type { LeaderContext, TelemetryExtension } from "../../../../telemetry/extension.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import type { Environment } from "#client/controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import { epochMs } from "#lib/dates.ts";
+import type { BoardTelemetry } from "#protocol/telemetry/carriers.ts";
+import type { Attentions } from "#telemetry/attention/attention-watch.ts";
+import type { LeaderContext, TelemetryExtension } from "#telemetry/extension.ts";
 import { historySettingsMap, savesHourlyKey } from "../../contract/chart-settings.ts";
 import {
   applicationMeasures,

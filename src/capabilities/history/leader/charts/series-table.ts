@@ -1,5 +1,5 @@
 /** All series of a voter, by key. It bounds their number, and forgets those of deleted boards and applications. */
-import { lifetimes } from "../../../../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { applicationMeasures, boardMeasures } from "../../contract/charts.ts";
 import { Series } from "./series.ts";
 

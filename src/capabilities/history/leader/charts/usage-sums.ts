@@ -1,5 +1,5 @@
 /** Adds up what an application uses on all its boards, which report at different times. */
-import type { PodUsage } from "../../../../protocol/telemetry/carriers.ts";
+import type { PodUsage } from "#protocol/telemetry/carriers.ts";
 
 export interface Usage {
   readonly millicores: number;

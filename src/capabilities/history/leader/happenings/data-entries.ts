@@ -1,13 +1,13 @@
 /** The entries about data: moves, promotions, drains, takeovers and restores. Each compares two states of an object. Pure. */
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { parseTime } from "../../../../api/meta/time.ts";
-import type { BackupSchedule } from "../../../backups/contract/backup-schedule.ts";
-import { pathRestoreReport } from "../../../backups/contract/path-restore.ts";
-import type { Standby } from "../../../sites/contract/standby.ts";
-import { getCopyPlan } from "../../../volumes/contract/copy-plan.ts";
-import { drainedCondition } from "../../../volumes/contract/volume-names.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { BackupSchedule } from "#capabilities/backups/contract/backup-schedule.ts";
+import { pathRestoreReport } from "#capabilities/backups/contract/path-restore.ts";
+import type { Standby } from "#capabilities/sites/contract/standby.ts";
+import { getCopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { drainedCondition } from "#capabilities/volumes/contract/volume-names.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 
 export function describeMove(old: PersistentVolume, volume: PersistentVolume): HistoryDraft | undefined {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Upgrade } from "../../../upgrades/contract/upgrade.ts";
+import type { Upgrade } from "#capabilities/upgrades/contract/upgrade.ts";
 import { describeUpgrade } from "./fleet-entries.ts";
 
 function upgradeIn(phase: Upgrade["status"]["phase"], name = "fleet"): Upgrade {

@@ -1,8 +1,9 @@
 /** The entries about upgrades and sent alerts. Each compares two states of an object. Pure. */
-import { receiversPage } from "../../../../telemetry/attention/problem-page.ts";
-import type { AlertReceiver } from "../../../monitoring/contract/alert-receiver.ts";
-import { upgradeName } from "../../../upgrades/contract/orders.ts";
-import type { Upgrade } from "../../../upgrades/contract/upgrade.ts";
+
+import type { AlertReceiver } from "#capabilities/monitoring/contract/alert-receiver.ts";
+import { upgradeName } from "#capabilities/upgrades/contract/orders.ts";
+import type { Upgrade } from "#capabilities/upgrades/contract/upgrade.ts";
+import { receiversPage } from "#telemetry/attention/problem-page.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 
 /** A refused or stopped upgrade needs attention, and so has an entry already. */

@@ -1,7 +1,7 @@
 /** The entry of a restore or a recovery of the whole fleet. It is part of the new state, because no voter runs yet. */
-import type { PluginStore, PluginTxn } from "../../../../apiserver/storage/plugin-store.ts";
-import type { Clock } from "../../../../lib/clock.ts";
-import { epochMs } from "../../../../lib/dates.ts";
+import type { PluginStore, PluginTxn } from "#apiserver/storage/plugin-store.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
 import { formatReading, HistoryClock } from "../record/history-clock.ts";
 import { applyDraft } from "../record/plan.ts";
 import { clockKey, entryKey } from "../record/stored-entry.ts";

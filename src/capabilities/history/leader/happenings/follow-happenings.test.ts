@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { HistoryFleet } from "../../../../../test/support/history/history-fleet.ts";
-import type { ApiRequest } from "../../../../api/exchange.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { createSender } from "../../../../client/reply.ts";
-import { type CopyPlan, copyPlanAnnotation } from "../../../volumes/contract/copy-plan.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type CopyPlan, copyPlanAnnotation } from "#capabilities/volumes/contract/copy-plan.ts";
+import { createSender } from "#client/reply.ts";
+import { HistoryFleet } from "#test/support/history/history-fleet.ts";
 import { describeMove } from "./data-entries.ts";
 import { recordFleetRestore } from "./fleet-restore.ts";
 

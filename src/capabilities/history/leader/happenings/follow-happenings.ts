@@ -2,14 +2,14 @@
  * Finds entries in the changes of objects. Every voter does so, with the same ids, so an election neither loses nor repeats
  * one. The objects that a voter finds at its start give none.
  */
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../../api/resource.ts";
-import { backupScheduleResource } from "../../../backups/contract/backup-schedule.ts";
-import { alertReceiverResource } from "../../../monitoring/contract/alert-receiver.ts";
-import { standbyResource } from "../../../sites/contract/standby.ts";
-import { upgradeResource } from "../../../upgrades/contract/upgrade.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { backupScheduleResource } from "#capabilities/backups/contract/backup-schedule.ts";
+import { alertReceiverResource } from "#capabilities/monitoring/contract/alert-receiver.ts";
+import { standbyResource } from "#capabilities/sites/contract/standby.ts";
+import { upgradeResource } from "#capabilities/upgrades/contract/upgrade.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 import type { HistorySource } from "../history-source.ts";
 import { describeDrain, describeMove, describePathRestore, describeTakeover } from "./data-entries.ts";

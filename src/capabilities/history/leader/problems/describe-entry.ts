@@ -1,8 +1,8 @@
 /** A problem as an entry of the history, in the words of its alert. Pure. */
-import { findGroup } from "../../../../api/rules/applications/application-ref.ts";
-import { describeImpact } from "../../../../telemetry/attention/describe-impact.ts";
-import { isSiteAway, type Problem } from "../../../../telemetry/attention/lasting-problems.ts";
-import type { Application } from "../../../../telemetry/verdicts/application.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { describeImpact } from "#telemetry/attention/describe-impact.ts";
+import { isSiteAway, type Problem } from "#telemetry/attention/lasting-problems.ts";
+import type { Application } from "#telemetry/verdicts/application.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 
 const idPattern = /^problem:(.+)@[\da-z-]+$/;

@@ -1,6 +1,6 @@
 /** Decides when a problem's entry begins, counts a repetition, and ends. Pure. */
-import { findEndMs, lastsMs, type Problem } from "../../../../telemetry/attention/lasting-problems.ts";
-import { type ProblemView, problemAbsentForMs } from "../../../../telemetry/attention/problem-absence.ts";
+import { findEndMs, lastsMs, type Problem } from "#telemetry/attention/lasting-problems.ts";
+import { type ProblemView, problemAbsentForMs } from "#telemetry/attention/problem-absence.ts";
 import type { HistoryDraft, HistoryEnd } from "../../contract/draft.ts";
 import { describeEntry, formatEntryId } from "./describe-entry.ts";
 

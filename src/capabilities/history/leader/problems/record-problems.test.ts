@@ -1,12 +1,12 @@
 /** From the fleet's objects, through a voter's telemetry and store, to a reader of the API. */
 import { expect, it } from "vitest";
-import { makeDeployment, makeNode, makePod, readyConditions } from "../../../../../test/support/client/objects.ts";
-import { HistoryFleet } from "../../../../../test/support/history/history-fleet.ts";
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { composeProjectLabel } from "../../../../api/rules/applications/application-ref.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { makeDeployment, makeNode, makePod, readyConditions } from "#test/support/client/objects.ts";
+import { HistoryFleet } from "#test/support/history/history-fleet.ts";
 
 const web = { namespace: "default", name: "web" };
 

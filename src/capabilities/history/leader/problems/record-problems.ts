@@ -1,10 +1,10 @@
 /** The leader records problems and absences. It takes over the entries that an earlier leader has left open. */
-import { delay } from "../../../../lib/clock.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { type Problems, trackProblems } from "../../../../telemetry/attention/lasting-problems.ts";
-import { describeBoards } from "../../../../telemetry/attention/problem-absence.ts";
-import type { LeaderContext, TelemetryExtension } from "../../../../telemetry/extension.ts";
+import { delay } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import { type Problems, trackProblems } from "#telemetry/attention/lasting-problems.ts";
+import { describeBoards } from "#telemetry/attention/problem-absence.ts";
+import type { LeaderContext, TelemetryExtension } from "#telemetry/extension.ts";
 import type { FleetHistory } from "../record/fleet-history.ts";
 import { isOpenKey, parseStoredEntry } from "../record/stored-entry.ts";
 import { listEntryKeys } from "../record/stored-history.ts";

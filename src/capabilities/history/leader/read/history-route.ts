@@ -1,9 +1,9 @@
 /** Answers `GET /bramble/v1/history` from this voter's state, with the entries that the reader's roles allow. */
 
 import { z } from "zod";
-import { ApiError } from "../../../../api/api-error.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import type { FilteredRequest } from "../../../../apiserver/api-plugin.ts";
+import { ApiError } from "#api/api-error.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { FilteredRequest } from "#apiserver/api-plugin.ts";
 import type { HistoryPage } from "../../contract/read-history.ts";
 import type { FleetHistory } from "../record/fleet-history.ts";
 import { isOpenKey, namespaceOfKey, parseStoredEntry, type StoredEntry } from "../record/stored-entry.ts";

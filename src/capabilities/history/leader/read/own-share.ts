@@ -1,6 +1,6 @@
 /** Tells a reader who may not list boards when an absence has taken pods of the reader's applications. */
-import { nameApplication } from "../../../../api/rules/applications/application-name.ts";
-import type { PluginStore } from "../../../../apiserver/storage/plugin-store.ts";
+import { nameApplication } from "#api/rules/applications/application-name.ts";
+import type { PluginStore } from "#apiserver/storage/plugin-store.ts";
 import type { StoredEntry } from "../record/stored-entry.ts";
 import { findNamespace } from "../record/stored-history.ts";
 

@@ -1,7 +1,7 @@
 /** Selects stored entries, and gives them their public form. Pure. */
-import { formatTime } from "../../../../api/meta/time.ts";
-import { isFromFuture } from "../../../../lib/dates.ts";
-import type { HistoryEntry } from "../../../../protocol/telemetry/history-entry.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { isFromFuture } from "#lib/dates.ts";
+import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 import type { HistoryFilter } from "../../contract/read-history.ts";
 import type { Moment } from "../record/plan.ts";
 import type { StoredEntry } from "../record/stored-entry.ts";

@@ -1,9 +1,9 @@
 /** Follows the stored history on every voter, and publishes new and changed entries. */
-import { type Clock, delay } from "../../../../lib/clock.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import type { Logger } from "../../../../lib/logger.ts";
-import { telemetryTopic } from "../../../../protocol/telemetry/topics.ts";
-import type { Outlets } from "../../../../telemetry/outlets.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { telemetryTopic } from "#protocol/telemetry/topics.ts";
+import type { Outlets } from "#telemetry/outlets.ts";
 import type { FleetHistory } from "../record/fleet-history.ts";
 import { settleMs } from "../record/history-clock.ts";
 import { historyPrefix, parseStoredEntry } from "../record/stored-entry.ts";

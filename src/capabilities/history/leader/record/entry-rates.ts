@@ -1,7 +1,7 @@
 /** Holds each source of entries to its rate, and counts what it leaves out in an entry of its own. */
-import { forgetOldest } from "../../../../lib/forget-oldest.ts";
-import { lifetimes } from "../../../../lib/lifetimes.ts";
-import { Rates } from "../../../../lib/rates.ts";
+import { forgetOldest } from "#lib/forget-oldest.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { Rates } from "#lib/rates.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 import { type EntrySource, findSource } from "./entry-source.ts";
 import { entryKey } from "./stored-entry.ts";

@@ -1,6 +1,6 @@
 /** Chooses the entries that make room in a full history. It reads each entry once, and none while there is room. */
-import type { PluginStore } from "../../../../apiserver/storage/plugin-store.ts";
-import { chooseSurplus } from "../../../../lib/choose-surplus.ts";
+import type { PluginStore } from "#apiserver/storage/plugin-store.ts";
+import { chooseSurplus } from "#lib/choose-surplus.ts";
 import { listShares } from "./entry-source.ts";
 import { isOpenKey, namespaceOfKey, parseStoredEntry } from "./stored-entry.ts";
 

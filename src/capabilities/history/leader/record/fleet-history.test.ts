@@ -1,10 +1,10 @@
 /** Drafts go through a voter's store, and are read from its API. */
 import { expect, it, vi } from "vitest";
-import { makeNode } from "../../../../../test/support/client/objects.ts";
-import { fillHistory } from "../../../../../test/support/history/fill-history.ts";
-import { HistoryFleet, startMs } from "../../../../../test/support/history/history-fleet.ts";
-import { namespaceResource } from "../../../../api/kinds/namespace.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { makeNode } from "#test/support/client/objects.ts";
+import { fillHistory } from "#test/support/history/fill-history.ts";
+import { HistoryFleet, startMs } from "#test/support/history/history-fleet.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 import type { HistoryFilter } from "../../contract/read-history.ts";
 import { entryKey } from "./stored-entry.ts";

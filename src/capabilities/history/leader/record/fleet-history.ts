@@ -1,11 +1,11 @@
 /** A voter's access to the history: it gathers drafts, and writes them in groups. */
-import type { PluginStore } from "../../../../apiserver/storage/plugin-store.ts";
-import { chooseSurplus } from "../../../../lib/choose-surplus.ts";
-import { type Clock, delay } from "../../../../lib/clock.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { lifetimes } from "../../../../lib/lifetimes.ts";
-import type { Logger } from "../../../../lib/logger.ts";
+import type { PluginStore } from "#apiserver/storage/plugin-store.ts";
+import { chooseSurplus } from "#lib/choose-surplus.ts";
+import { type Clock, delay } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import type { Logger } from "#lib/logger.ts";
 import type { History, HistoryDraft, HistoryEnd } from "../../contract/draft.ts";
 import { EntryRates } from "./entry-rates.ts";
 import { EntryShares } from "./entry-shares.ts";

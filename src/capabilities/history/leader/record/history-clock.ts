@@ -3,9 +3,9 @@
  * back. Only the time in which this voter did not run comes from dates.
  */
 import { z } from "zod";
-import type { Clock } from "../../../../lib/clock.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { parseJsonOrUndefined } from "../../../../lib/parse-json.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
 
 const readingSchema = z.object({ ms: z.number(), dateMs: z.number() });
 /** The history's clock and the fleet's date at the last write. */

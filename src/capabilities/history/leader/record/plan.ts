@@ -1,7 +1,7 @@
 /** Decides how a draft changes a stored entry, and how many entries stay for how long. Pure. */
-import { formatTime } from "../../../../api/meta/time.ts";
-import { lifetimes } from "../../../../lib/lifetimes.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { HistoryDraft, HistoryEnd } from "../../contract/draft.ts";
 import type { StoredEntry } from "./stored-entry.ts";
 

@@ -1,7 +1,7 @@
 /** Turns a group of drafts into one transaction, which also removes what is too old or too much. */
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { collectionPrefix } from "../../../../apiserver/storage/object-key.ts";
-import { type PluginStore, type PluginTxn, whileUnchanged } from "../../../../apiserver/storage/plugin-store.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { collectionPrefix } from "#apiserver/storage/object-key.ts";
+import { type PluginStore, type PluginTxn, whileUnchanged } from "#apiserver/storage/plugin-store.ts";
 import type { HistoryDraft, HistoryEnd } from "../../contract/draft.ts";
 import type { EntryShares } from "./entry-shares.ts";
 import { formatReading } from "./history-clock.ts";

@@ -1,8 +1,8 @@
 /** The history in the store: one key for each entry, outside `/registry/`, so that no role, watch or slice reaches it. */
 import { z } from "zod";
-import { fnv1a } from "../../../../lib/fnv.ts";
-import { parseJsonOrUndefined } from "../../../../lib/parse-json.ts";
-import { historyEntrySchema } from "../../../../protocol/telemetry/history-entry.ts";
+import { fnv1a } from "#lib/fnv.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
+import { historyEntrySchema } from "#protocol/telemetry/history-entry.ts";
 
 export const historyPrefix = "/bramble/history/";
 export const clockKey = `${historyPrefix}clock`;

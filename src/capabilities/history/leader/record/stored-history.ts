@@ -1,11 +1,11 @@
 /** Reads from the store what writers and readers of the history both need. */
-import { programLacks } from "../../../../api/declared-features.ts";
-import { namespaceResource } from "../../../../api/kinds/namespace.ts";
-import type { ObjectMeta } from "../../../../api/meta/object-meta.ts";
-import { readVoterPrograms } from "../../../../apiserver/admission/older-releases.ts";
-import { decodeObject } from "../../../../apiserver/storage/object-codec.ts";
-import { objectKey } from "../../../../apiserver/storage/object-key.ts";
-import type { PluginStore } from "../../../../apiserver/storage/plugin-store.ts";
+import { programLacks } from "#api/declared-features.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { readVoterPrograms } from "#apiserver/admission/older-releases.ts";
+import { decodeObject } from "#apiserver/storage/object-codec.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import type { PluginStore } from "#apiserver/storage/plugin-store.ts";
 import { entriesPrefix } from "./stored-entry.ts";
 
 /** Returns the keys of all entries in the order of their last writes. Reads nothing from disk. */

@@ -5,14 +5,14 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { afterAll, describe, expect, it } from "vitest";
-import { ownArchitecture, tar } from "../../../../../scripts/write-image.ts";
+import { ownArchitecture, tar } from "#scripts/write-image.ts";
 import {
   dockerArchive,
   file,
   makeImage,
   noise,
   ociArchive,
-} from "../../../../../test/support/capabilities/images/board/made-image.ts";
+} from "#test/support/capabilities/images/board/made-image.ts";
 import { unpackWith } from "../../linux/unpack-with.ts";
 import { collectBytes, describeBlob, readRange } from "../bytes.ts";
 import { writeTar } from "../engine/write-tar.ts";

@@ -1,8 +1,8 @@
 /** Makes the files of an image archive readable in any order. No name from the archive is ever used as a path. */
 import { open, statfs } from "node:fs/promises";
 import { dirname, posix } from "node:path";
-import { hasErrorCode, messageOf, UsageError } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { imageBytesMax } from "../../contract/image-upload.ts";
 import type { FileRange } from "../bytes.ts";
 import type { UnpackWith } from "../ports.ts";

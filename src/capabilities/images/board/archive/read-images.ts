@@ -1,7 +1,7 @@
 /** Finds the images in an archive of Docker, Podman or the OCI Image Layout. */
 import { z } from "zod";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { collectBytes, digestHex, readRange } from "../bytes.ts";
 import {
   type Descriptor,

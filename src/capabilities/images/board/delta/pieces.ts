@@ -3,7 +3,7 @@
  * pieces around it. Sender and receiver must split in the same way.
  */
 import { hash } from "node:crypto";
-import { fnv1a } from "../../../../lib/fnv.ts";
+import { fnv1a } from "#lib/fnv.ts";
 import { digestHex } from "../bytes.ts";
 
 /** SHA-256 hashes are cut to this length. A false match gives a wrong digest; the layer is then sent whole. */

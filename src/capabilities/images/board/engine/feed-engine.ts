@@ -6,11 +6,11 @@
  * still has its temporary name, and is removed.
  */
 
-import { ImageRefusedError } from "../../../../agent/ports/images.ts";
-import { isUnfinished, shortDigest, unfinishedRepository } from "../../../../api/rules/images/image-name.ts";
-import { delay } from "../../../../lib/clock.ts";
-import { Lazy } from "../../../../lib/lazy.ts";
-import { untilAborted } from "../../../../lib/until-aborted.ts";
+import { ImageRefusedError } from "#agent/ports/images.ts";
+import { isUnfinished, shortDigest, unfinishedRepository } from "#api/rules/images/image-name.ts";
+import { delay } from "#lib/clock.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import { describeBlob, digestHex } from "../bytes.ts";
 import { type ImageConfig, type Manifest, mediaTypes, serializeIndex, serializeManifest } from "../manifests.ts";

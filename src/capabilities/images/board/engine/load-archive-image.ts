@@ -1,5 +1,5 @@
 /** Loads one image of an archive into the engine, in a format that all engines read. */
-import { cardTag, unfinishedRepository } from "../../../../api/rules/images/image-name.ts";
+import { cardTag, unfinishedRepository } from "#api/rules/images/image-name.ts";
 import type { ArchiveImage } from "../archive/read-images.ts";
 import { digestHex, readRange } from "../bytes.ts";
 import type { ImageStore } from "../ports.ts";

@@ -1,9 +1,9 @@
 /** Downloads one blob: from a neighbour that has more of it, or else from its origin, on behalf of the whole site. */
 
-import { FetchError, trickleBytes } from "../../../../agent/ports/images.ts";
-import { shortDigest } from "../../../../api/rules/images/image-name.ts";
-import { doublingMs } from "../../../../lib/backoff.ts";
-import { delay } from "../../../../lib/clock.ts";
+import { FetchError, trickleBytes } from "#agent/ports/images.ts";
+import { shortDigest } from "#api/rules/images/image-name.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import { delay } from "#lib/clock.ts";
 import type { RegistrySource } from "../../contract/difference-requests.ts";
 import type { BoardBlobs, TransferEndpoint } from "../board-blobs.ts";
 import { type Blob, type BlobQuestion, type Chunks, isFetchFailure, type Peer, type Repository } from "../ports.ts";

@@ -1,6 +1,6 @@
 /** Downloads the blobs of one build to this board, and counts the bytes from each source. */
 
-import { FetchError } from "../../../../agent/ports/images.ts";
+import { FetchError } from "#agent/ports/images.ts";
 import { differenceBytesMin } from "../../contract/difference-requests.ts";
 import type { BoardBlobs, TransferEndpoint } from "../board-blobs.ts";
 import { documentBytesMax, mediaTypes } from "../manifests.ts";

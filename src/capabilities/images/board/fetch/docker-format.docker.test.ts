@@ -3,20 +3,15 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { ownArchitecture } from "../../../../../scripts/write-image.ts";
-import { plainContainer } from "../../../../../test/support/agent/plain-container.ts";
-import {
-  dockerFormat,
-  file,
-  makeImage,
-  shellLayer,
-} from "../../../../../test/support/capabilities/images/board/made-image.ts";
-import { plainNetwork, pull } from "../../../../../test/support/capabilities/images/board/test-site.ts";
-import { registryPassword, startDockerRegistry } from "../../../../../test/support/docker-registry.ts";
-import { silentLogger } from "../../../../lib/logger.ts";
-import { engineSocketPath } from "../../../../platform/docker/engine-socket.ts";
-import { openRuntime } from "../../../../platform/docker/open-runtime.ts";
-import { systemClock } from "../../../../platform/host/system-clock.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { engineSocketPath } from "#platform/docker/engine-socket.ts";
+import { openRuntime } from "#platform/docker/open-runtime.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { ownArchitecture } from "#scripts/write-image.ts";
+import { plainContainer } from "#test/support/agent/plain-container.ts";
+import { dockerFormat, file, makeImage, shellLayer } from "#test/support/capabilities/images/board/made-image.ts";
+import { plainNetwork, pull } from "#test/support/capabilities/images/board/test-site.ts";
+import { registryPassword, startDockerRegistry } from "#test/support/docker-registry.ts";
 import { openImageStore } from "../../linux/engines/open-image-store.ts";
 import { meshNeighbours } from "../../linux/mesh-blobs.ts";
 import { registryRepository } from "../../linux/registry-repository.ts";

@@ -1,6 +1,6 @@
 /** Finds the files on this board from which a new layer may be rebuilt: those of an earlier build of the same repository. */
-import { isUnfinished, repositoryOf, unfinishedRepository } from "../../../../api/rules/images/image-name.ts";
-import { countBytes } from "../../../../lib/counted.ts";
+import { isUnfinished, repositoryOf, unfinishedRepository } from "#api/rules/images/image-name.ts";
+import { countBytes } from "#lib/counted.ts";
 import { runnableArchitectures } from "../../contract/architectures.ts";
 import { isReleaseImage } from "../../contract/release-image.ts";
 import type { BoardBlobs } from "../board-blobs.ts";

@@ -3,20 +3,10 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { createServer, request as forward } from "node:http";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ownArchitecture } from "../../../../../scripts/write-image.ts";
-import {
-  dockerFormat,
-  file,
-  makeImage,
-  noise,
-} from "../../../../../test/support/capabilities/images/board/made-image.ts";
-import { listen, TestRegistry } from "../../../../../test/support/capabilities/images/board/test-registry.ts";
-import {
-  plainNetwork,
-  pull,
-  type TestBoard,
-  TestSite,
-} from "../../../../../test/support/capabilities/images/board/test-site.ts";
+import { ownArchitecture } from "#scripts/write-image.ts";
+import { dockerFormat, file, makeImage, noise } from "#test/support/capabilities/images/board/made-image.ts";
+import { listen, TestRegistry } from "#test/support/capabilities/images/board/test-registry.ts";
+import { plainNetwork, pull, type TestBoard, TestSite } from "#test/support/capabilities/images/board/test-site.ts";
 import { registryRepository } from "../../linux/registry-repository.ts";
 import { digestHex } from "../bytes.ts";
 import { describeImage } from "../describe-image.ts";

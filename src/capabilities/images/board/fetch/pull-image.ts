@@ -1,9 +1,9 @@
 /** Gets the image that a pod needs into the engine. */
 
-import { FetchError, type FetchedImage, ImageRefusedError } from "../../../../agent/ports/images.ts";
-import { buildTag, fullImageName, shortImageName, splitImageName } from "../../../../api/rules/images/image-name.ts";
-import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
-import { untilAborted } from "../../../../lib/until-aborted.ts";
+import { FetchError, type FetchedImage, ImageRefusedError } from "#agent/ports/images.ts";
+import { buildTag, fullImageName, shortImageName, splitImageName } from "#api/rules/images/image-name.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import { anyArchitectureAnnotation } from "../../contract/architectures.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import {

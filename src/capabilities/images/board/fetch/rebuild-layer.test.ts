@@ -4,21 +4,21 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { gunzipSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { ownArchitecture } from "../../../../../scripts/write-image.ts";
+import { ownArchitecture } from "#scripts/write-image.ts";
 import {
   dockerArchive,
   file,
   type MadeImage,
   makeImage,
   noise,
-} from "../../../../../test/support/capabilities/images/board/made-image.ts";
-import { TestRegistry } from "../../../../../test/support/capabilities/images/board/test-registry.ts";
+} from "#test/support/capabilities/images/board/made-image.ts";
+import { TestRegistry } from "#test/support/capabilities/images/board/test-registry.ts";
 import {
   createUploadClient,
   pull,
   type TestBoard,
   TestSite,
-} from "../../../../../test/support/capabilities/images/board/test-site.ts";
+} from "#test/support/capabilities/images/board/test-site.ts";
 import { releaseImageName } from "../../contract/release-image.ts";
 import { unpackWith } from "../../linux/unpack-with.ts";
 import { openArchive } from "../archive/open-archive.ts";

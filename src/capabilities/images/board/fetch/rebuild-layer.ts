@@ -4,10 +4,10 @@
  */
 import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { doublingMs } from "../../../../lib/backoff.ts";
-import { delay } from "../../../../lib/clock.ts";
-import { countBytes } from "../../../../lib/counted.ts";
-import { messageOf } from "../../../../lib/errors.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import { delay } from "#lib/clock.ts";
+import { countBytes } from "#lib/counted.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { DifferenceAnswer, DifferenceRequest } from "../../contract/difference-requests.ts";
 import { gzipChunks } from "../archive/compression.ts";
 import type { BoardBlobs } from "../board-blobs.ts";

@@ -1,6 +1,6 @@
 /** Opens an image's repository for a pull, and keeps its blobs private if the pull has credentials for it. */
-import type { Credentials } from "../../../../agent/ports/images.ts";
-import { splitImageName } from "../../../../api/rules/images/image-name.ts";
+import type { Credentials } from "#agent/ports/images.ts";
+import { splitImageName } from "#api/rules/images/image-name.ts";
 import { credentialsMax } from "../../contract/difference-requests.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import type { ImageRequest, Repository } from "../ports.ts";

@@ -1,7 +1,7 @@
 /** Checks the free disk space before a download begins. */
 
-import { FetchError } from "../../../../agent/ports/images.ts";
-import { byteText } from "../../../../lib/byte-text.ts";
+import { FetchError } from "#agent/ports/images.ts";
+import { byteText } from "#lib/byte-text.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import type { Blob, ImageRequest } from "../ports.ts";
 

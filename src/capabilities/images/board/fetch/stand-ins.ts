@@ -2,8 +2,8 @@
  * A stand-in is a layer that a board has rebuilt from a difference, and whose compression differs from the original's. It
  * is a blob under its own digest. The engine and the site's other boards take it in the original's place.
  */
-import { FetchError } from "../../../../agent/ports/images.ts";
-import { messageOf } from "../../../../lib/errors.ts";
+import { FetchError } from "#agent/ports/images.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import { hashChunks } from "../bytes.ts";
 import type { Blob, BlobQuestion, Peer } from "../ports.ts";

@@ -1,6 +1,6 @@
 /** Fetches a registry's layer for a board of a metered site, so that this board can send it a difference. */
-import { repositoryOf } from "../../../../api/rules/images/image-name.ts";
-import { countBytes } from "../../../../lib/counted.ts";
+import { repositoryOf } from "#api/rules/images/image-name.ts";
+import { countBytes } from "#lib/counted.ts";
 import type { RegistrySource } from "../../contract/difference-requests.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import { limitBytes, writeAndHashFile } from "../bytes.ts";

@@ -1,5 +1,5 @@
 /** Decides where a board takes the next bytes of a blob from. Pure. */
-import { fnv1a } from "../../../../lib/fnv.ts";
+import { fnv1a } from "#lib/fnv.ts";
 import type { Blob, Offer, Peer } from "../ports.ts";
 
 export type Step =

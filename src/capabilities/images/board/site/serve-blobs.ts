@@ -1,7 +1,7 @@
 /** Serves blobs to the other boards of the fleet, read-only. */
-import { repositoryOf } from "../../../../api/rules/images/image-name.ts";
-import { delay } from "../../../../lib/clock.ts";
-import { Lazy } from "../../../../lib/lazy.ts";
+import { repositoryOf } from "#api/rules/images/image-name.ts";
+import { delay } from "#lib/clock.ts";
+import { Lazy } from "#lib/lazy.ts";
 import {
   type DifferenceAnswer,
   differenceRequestSchema,

@@ -5,9 +5,9 @@
 import { randomUUID } from "node:crypto";
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { endsWithin } from "../../../../lib/clock.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
+import { endsWithin } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
 import {
   type DifferenceAnswer,
   type DifferenceRequest,

@@ -2,9 +2,9 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { file, makeImage, noise } from "../../../../../test/support/capabilities/images/board/made-image.ts";
-import { TestRegistry } from "../../../../../test/support/capabilities/images/board/test-registry.ts";
-import { pull, type TestBoard, TestSite } from "../../../../../test/support/capabilities/images/board/test-site.ts";
+import { file, makeImage, noise } from "#test/support/capabilities/images/board/made-image.ts";
+import { TestRegistry } from "#test/support/capabilities/images/board/test-registry.ts";
+import { pull, type TestBoard, TestSite } from "#test/support/capabilities/images/board/test-site.ts";
 import { digestHex } from "../bytes.ts";
 
 const image = await makeImage(["a", "b", "c"].map((name) => [file(name, noise(name, 400_000))]));

@@ -3,7 +3,7 @@
  * download before it asks, and its question carries the reservation. So two boards that ask at the same time learn of
  * each other, and both apply the same ranking. The reservation lasts until the board's download ends.
  */
-import type { Clock } from "../../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { BlobQuestion, Neighbours, Offer, Peer } from "../ports.ts";
 import { compareBoardsByRank, planDownloadStep, type SiteView, type Step } from "./plan.ts";
 

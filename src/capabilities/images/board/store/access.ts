@@ -3,7 +3,7 @@
  * proves this without revealing the credentials, and its proof is valid only from its own address.
  */
 import { createHmac, pbkdf2 } from "node:crypto";
-import type { RegistryCredential } from "../../../../agent/ports/images.ts";
+import type { RegistryCredential } from "#agent/ports/images.ts";
 
 /** PBKDF2 iterations, which make it slow to guess a password from a proof. */
 const rounds = 50_000;

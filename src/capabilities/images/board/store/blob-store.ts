@@ -2,9 +2,9 @@
 import { constants } from "node:fs";
 import { mkdir, open, readdir, readFile, rename, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { hasErrorCode, ignoreMissing } from "../../../../lib/errors.ts";
-import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
-import { untilAborted } from "../../../../lib/until-aborted.ts";
+import { hasErrorCode, ignoreMissing } from "#lib/errors.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import { describeBlob, digestHex, finishDigest, newHash } from "../bytes.ts";
 import type { Blob, Chunks } from "../ports.ts";
 import { Spool } from "./spool.ts";

@@ -1,5 +1,5 @@
 /** Tracks which blobs are in use and how long the others are idle. Not persisted: a board's clock may be wrong. */
-import type { Clock } from "../../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 
 export class BlobUses {
   /** Uploaded blobs that no LoadedImage refers to yet. */

@@ -2,10 +2,10 @@
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { z } from "zod";
-import { assert } from "../../../../lib/assert.ts";
-import { hasErrorCode, messageOf } from "../../../../lib/errors.ts";
-import type { Logger } from "../../../../lib/logger.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { assert } from "#lib/assert.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
+import type { Logger } from "#lib/logger.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 const entrySchema = z.object({
   /** Keys from `deriveAccessKey`; none for a blob that every board of the fleet may have. */

@@ -1,5 +1,5 @@
 /** Decides for how long a board keeps a blob. Pure. */
-import { lifetimes } from "../../../../lib/lifetimes.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 
 export interface BlobFacts {
   readonly isWhole: boolean;

@@ -4,10 +4,10 @@ import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { noise } from "../../../../../test/support/capabilities/images/board/made-image.ts";
-import { PowerCutDisk } from "../../../../../test/support/power-cut-disk.ts";
-import { repetitions } from "../../../../../test/support/repetitions.ts";
-import { seededRandom } from "../../../../lib/random.ts";
+import { seededRandom } from "#lib/random.ts";
+import { noise } from "#test/support/capabilities/images/board/made-image.ts";
+import { PowerCutDisk } from "#test/support/power-cut-disk.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { describeBlob } from "../bytes.ts";
 import { Spool } from "./spool.ts";
 

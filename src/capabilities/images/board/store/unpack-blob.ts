@@ -1,5 +1,5 @@
 /** What the work on differences needs of the board's disk: unpacked layers, and space that nobody else needs. */
-import { countBytes } from "../../../../lib/counted.ts";
+import { countBytes } from "#lib/counted.ts";
 import { imageBytesMax } from "../../contract/image-upload.ts";
 import { detectCompression, unpackChunks } from "../archive/compression.ts";
 import type { BoardBlobs } from "../board-blobs.ts";

@@ -1,8 +1,8 @@
 /** The board's end of `bramble image load`. */
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { shortDigest } from "../../../../api/rules/images/image-name.ts";
-import { unreachable } from "../../../../lib/assert.ts";
+import { shortDigest } from "#api/rules/images/image-name.ts";
+import { unreachable } from "#lib/assert.ts";
 import {
   imageBytesMax,
   type UploadRequest,

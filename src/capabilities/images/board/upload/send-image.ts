@@ -2,8 +2,8 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { shortDigest } from "../../../../api/rules/images/image-name.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
+import { shortDigest } from "#api/rules/images/image-name.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { differenceBytesMin } from "../../contract/difference-requests.ts";
 import { blobSchema, hashesAnswerSchema, imageBytesMax, storedBytesAnswerSchema } from "../../contract/image-upload.ts";
 import type { ImagePlatform } from "../../contract/loaded-image.ts";

@@ -1,7 +1,7 @@
 /** The requests of `bramble image load` to the board that receives an image. */
 import type { z } from "zod";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { type UploadRequest, uploadFailureSchema, uploadLineBytesMax } from "../../contract/image-upload.ts";
 import { ByteReader } from "../bytes.ts";
 import { encodeJsonLine, type UploadLink } from "./upload-link.ts";

@@ -7,20 +7,20 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type ImageFile, tar } from "../../../../../scripts/write-image.ts";
+import { type ImageFile, tar } from "#scripts/write-image.ts";
 import {
   dockerArchive,
   file,
   makeImage,
   noise,
   ociArchive,
-} from "../../../../../test/support/capabilities/images/board/made-image.ts";
+} from "#test/support/capabilities/images/board/made-image.ts";
 import {
   createUploadClient,
   pull,
   type TestBoard,
   TestSite,
-} from "../../../../../test/support/capabilities/images/board/test-site.ts";
+} from "#test/support/capabilities/images/board/test-site.ts";
 import { unpackWith } from "../../linux/unpack-with.ts";
 import { openArchive } from "../archive/open-archive.ts";
 import { readImages } from "../archive/read-images.ts";

@@ -1,12 +1,12 @@
 /** Deletes expired ImagePins. This is not urgent: a pod that needs such a pin replaces it anyway. */
 
-import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
 import { imagePinResource } from "../../contract/image-pin.ts";
 import {
   findPodStartedWithPin,

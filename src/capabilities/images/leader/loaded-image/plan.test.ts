@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { nodeSchema } from "../../../../api/kinds/node.ts";
+import { nodeSchema } from "#api/kinds/node.ts";
 import type { ImagePin } from "../../contract/image-pin.ts";
 import type { LoadedImage } from "../../contract/loaded-image.ts";
 import { planStoringBoards } from "./plan.ts";

@@ -1,8 +1,8 @@
 /** Chooses the storing boards of a loaded image, and decides whether enough boards have it. Pure. */
 
-import type { Node } from "../../../../api/kinds/node.ts";
-import { isConditionTrue, withCondition } from "../../../../api/meta/condition.ts";
-import { shortDigest } from "../../../../api/rules/images/image-name.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { isConditionTrue, withCondition } from "#api/meta/condition.ts";
+import { shortDigest } from "#api/rules/images/image-name.ts";
 import type { ImagePin } from "../../contract/image-pin.ts";
 import {
   meteredAnnotation,

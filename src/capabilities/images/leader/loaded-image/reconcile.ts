@@ -1,14 +1,14 @@
 /** Keeps each loaded image on enough boards. The boards fetch it themselves, and report that on their Nodes. */
 
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { isConditionTrue } from "../../../../api/meta/condition.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { repositoryOf } from "../../../../api/rules/images/image-name.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { StatusWriter } from "../../../../controllers/status-writer.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { repositoryOf } from "#api/rules/images/image-name.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
 import { imagePinResource } from "../../contract/image-pin.ts";
 import { listDigestNames } from "../../contract/loaded-digests.ts";
 import { type LoadedImage, loadedImageResource } from "../../contract/loaded-image.ts";

@@ -1,10 +1,10 @@
 /** Chooses the images that a board keeps for workloads without a pod. Pure. */
-import type { Node } from "../../../../api/kinds/node.ts";
-import { imagesOfNode } from "../../../../api/kinds/node-images.ts";
-import type { PodSpec } from "../../../../api/kinds/pod-spec.ts";
-import { fullImageName, isImageName, repositoryOf } from "../../../../api/rules/images/image-name.ts";
-import { imageUsesOf } from "../../../../api/rules/images/pod-images.ts";
-import { matchesNodeSelectorAndAffinity } from "../../../../api/rules/scheduling/node-affinity.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { imagesOfNode } from "#api/kinds/node-images.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import { fullImageName, isImageName, repositoryOf } from "#api/rules/images/image-name.ts";
+import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
 import { restingImages } from "../../contract/resting-images.ts";
 
 const imagesMax = 100;

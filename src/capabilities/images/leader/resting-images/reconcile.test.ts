@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { SmallFleet } from "../../../../../test/support/boards/small-fleet.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 import { restingImages } from "../../contract/resting-images.ts";
 
 const labels = { app: "report" };

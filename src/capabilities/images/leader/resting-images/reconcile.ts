@@ -1,11 +1,11 @@
 /** Tells each board which of its images resting workloads need. The board keeps the note, also without a link. */
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import type { Change } from "../../../../client/informer.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import type { Change } from "#client/informer.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { restingImages } from "../../contract/resting-images.ts";
 import { restingSpecOf, type Workload, workloadResources } from "../../contract/resting-workloads.ts";
 import { planRestingImages } from "./plan.ts";

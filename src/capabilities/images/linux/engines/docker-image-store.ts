@@ -2,17 +2,17 @@
 import { type ClientRequest, type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 import { z } from "zod";
-import { ImageRefusedError } from "../../../../agent/ports/images.ts";
-import { RuntimeUnavailableError } from "../../../../agent/ports/runtime.ts";
-import { inParallel } from "../../../../lib/in-parallel.ts";
-import { callEngine, callIgnoringStatuses, translateError } from "../../../../platform/docker/docker-errors.ts";
-import { finishProgress } from "../../../../platform/docker/docker-progress.ts";
-import { imageDirectory } from "../../../../platform/docker/engine-disk.ts";
-import { EngineTraits, unpacksZstd, usesContainerdStore } from "../../../../platform/docker/engine-traits.ts";
-import { loadDockerode } from "../../../../platform/docker/load-dockerode.ts";
-import { readDiskSpace } from "../../../../platform/host/measurements/disk-space.ts";
-import { runLongCommand } from "../../../../platform/host/run-command.ts";
-import { writeChunk } from "../../../../platform/http/http-exchange.ts";
+import { ImageRefusedError } from "#agent/ports/images.ts";
+import { RuntimeUnavailableError } from "#agent/ports/runtime.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { callEngine, callIgnoringStatuses, translateError } from "#platform/docker/docker-errors.ts";
+import { finishProgress } from "#platform/docker/docker-progress.ts";
+import { imageDirectory } from "#platform/docker/engine-disk.ts";
+import { EngineTraits, unpacksZstd, usesContainerdStore } from "#platform/docker/engine-traits.ts";
+import { loadDockerode } from "#platform/docker/load-dockerode.ts";
+import { readDiskSpace } from "#platform/host/measurements/disk-space.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { writeChunk } from "#platform/http/http-exchange.ts";
 import type { Chunks, ImageStore } from "../../board/ports.ts";
 
 const listedSchema = z.array(

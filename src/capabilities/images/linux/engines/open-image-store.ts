@@ -1,6 +1,6 @@
 /** Opens the `ImageStore` adapter for Docker or Podman. */
 
-import { detectEngine } from "../../../../platform/docker/engine-socket.ts";
+import { detectEngine } from "#platform/docker/engine-socket.ts";
 import type { ImageStore } from "../../board/ports.ts";
 import { dockerImageStore } from "./docker-image-store.ts";
 

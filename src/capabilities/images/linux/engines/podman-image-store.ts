@@ -1,7 +1,7 @@
 /** Implements `ImageStore` for Podman by wrapping the Docker adapter and translating image names. */
-import { fullImageName } from "../../../../api/rules/images/image-name.ts";
-import { loadDockerode } from "../../../../platform/docker/load-dockerode.ts";
-import { findPodmanName, imageNamesForPods } from "../../../../platform/podman/podman-images.ts";
+import { fullImageName } from "#api/rules/images/image-name.ts";
+import { loadDockerode } from "#platform/docker/load-dockerode.ts";
+import { findPodmanName, imageNamesForPods } from "#platform/podman/podman-images.ts";
 import type { ImageStore } from "../../board/ports.ts";
 import { dockerImageStore } from "./docker-image-store.ts";
 

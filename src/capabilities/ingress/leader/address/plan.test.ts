@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { aClass } from "../../../../../test/support/capabilities/ingress/contract/ingresses.ts";
-import { makeNode, makeService } from "../../../../../test/support/client/objects.ts";
+import { aClass } from "#test/support/capabilities/ingress/contract/ingresses.ts";
+import { makeNode, makeService } from "#test/support/client/objects.ts";
 import { type IngressAddressInputs, planIngressAddress } from "./plan.ts";
 
 const makeBoard = (name: string, ports: string) =>

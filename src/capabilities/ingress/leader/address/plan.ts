@@ -2,14 +2,14 @@
  * Plans the Service that gives the Ingresses of a class their own address on the LAN. It routes to the boards' proxies,
  * so the address is announced and fails over like that of any other Service. Pure.
  */
-import type { EndpointSlice } from "../../../../api/kinds/discovery/endpoint-slice.ts";
-import type { IngressClass } from "../../../../api/kinds/networking/ingress-class.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { Service } from "../../../../api/kinds/service.ts";
-import { ingressPortsAnnotation } from "../../../../api/services/ingress-ports.ts";
-import { dns1035Label } from "../../../../api/validation/names.ts";
-import { packSlices, type SliceContent } from "../../../../controllers/endpoint-slice/pack.ts";
-import { planSliceChanges, type SliceChanges } from "../../../../controllers/endpoint-slice/slice-changes.ts";
+import type { EndpointSlice } from "#api/kinds/discovery/endpoint-slice.ts";
+import type { IngressClass } from "#api/kinds/networking/ingress-class.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { ingressPortsAnnotation } from "#api/services/ingress-ports.ts";
+import { dns1035Label } from "#api/validation/names.ts";
+import { packSlices, type SliceContent } from "#controllers/endpoint-slice/pack.ts";
+import { planSliceChanges, type SliceChanges } from "#controllers/endpoint-slice/slice-changes.ts";
 import { ingressServiceKey } from "../../contract/ingress-class.ts";
 
 export const managedByThis = "ingress-address-controller.bramble.io";

@@ -1,16 +1,16 @@
 /** Keeps the Service that gives the Ingresses of a class one address on the LAN, if the fleet has a range for Services. */
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { type EndpointSlice, endpointSliceResource } from "../../../../api/kinds/discovery/endpoint-slice.ts";
-import { ingressResource } from "../../../../api/kinds/networking/ingress.ts";
-import { ingressClassResource } from "../../../../api/kinds/networking/ingress-class.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { serviceResource } from "../../../../api/kinds/service.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { serviceKeyOfSlice } from "../../../../controllers/endpoint-slice/slice-changes.ts";
-import { writeSlices } from "../../../../controllers/endpoint-slice/write-slices.ts";
-import { parseRanges } from "../../../../controllers/service-load-balancer/address-ranges.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { type EndpointSlice, endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { ingressResource } from "#api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { serviceKeyOfSlice } from "#controllers/endpoint-slice/slice-changes.ts";
+import { writeSlices } from "#controllers/endpoint-slice/write-slices.ts";
+import { parseRanges } from "#controllers/service-load-balancer/address-ranges.ts";
 import { findIngressClass, ingressServiceKey, isOwnClass } from "../../contract/ingress-class.ts";
 import { boardsServing } from "../status/plan.ts";
 import { classOfService, managedByThis, planIngressAddress } from "./plan.ts";

@@ -1,5 +1,5 @@
 /** The port through which the leader orders certificates (RFC 8555). */
-import type { Secret } from "../../../../api/kinds/secret.ts";
+import type { Secret } from "#api/kinds/secret.ts";
 
 export interface Issuer {
   /** The URL of the certificate authority's directory. */

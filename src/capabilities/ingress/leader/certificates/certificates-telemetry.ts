@@ -1,13 +1,13 @@
 /** Reports web sites whose certificates expire, or cannot be ordered. */
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { type Ingress, ingressResource } from "../../../../api/kinds/networking/ingress.ts";
-import { ingressClassResource } from "../../../../api/kinds/networking/ingress-class.ts";
-import { type Secret, secretResource } from "../../../../api/kinds/secret.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { lifetimes, type WarningTimes } from "../../../../lib/lifetimes.ts";
-import { findExpiry } from "../../../../telemetry/attention/expiry.ts";
-import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { type Ingress, ingressResource } from "#api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import { type Secret, secretResource } from "#api/kinds/secret.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { lifetimes, type WarningTimes } from "#lib/lifetimes.ts";
+import { findExpiry } from "#telemetry/attention/expiry.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 import { certificateSecrets } from "../../contract/ingress-routes.ts";
 import type { CertificateAuthority, CertificateFacts } from "./certificate-authority.ts";
 import { failedOrdersMap, readFailedOrders, readFailureReason } from "./failed-orders.ts";

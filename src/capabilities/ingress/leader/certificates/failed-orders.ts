@@ -3,8 +3,8 @@
  * failed orders, and the next leader must respect that, too.
  */
 
-import { formatTime, parseTime } from "../../../../api/meta/time.ts";
-import { doublingMs } from "../../../../lib/backoff.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import { doublingMs } from "#lib/backoff.ts";
 import { issuerNamespace } from "./read-issuer.ts";
 
 /** The ConfigMap with the failed orders. */

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { anIngress } from "../../../../../test/support/capabilities/ingress/contract/ingresses.ts";
-import { type ConfigMap, configMapResource } from "../../../../api/kinds/config-map.ts";
-import { secretResource } from "../../../../api/kinds/secret.ts";
-import { parseOrRefuse } from "../../../../api/parse-object.ts";
+import { type ConfigMap, configMapResource } from "#api/kinds/config-map.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import { anIngress } from "#test/support/capabilities/ingress/contract/ingresses.ts";
 import { addFailedOrder, delayBeforeRetry, formatFailedOrders, parseFailedOrders } from "./failed-orders.ts";
 import { type CertificateInputs, newCertificateSecret, planCertificate } from "./plan.ts";
 import { readIssuer } from "./read-issuer.ts";

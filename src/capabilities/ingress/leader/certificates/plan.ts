@@ -1,9 +1,9 @@
 /** Decides whether a certificate of an Ingress is to be ordered now, or why it cannot be. Pure. */
 
-import type { Ingress } from "../../../../api/kinds/networking/ingress.ts";
-import type { IngressClass } from "../../../../api/kinds/networking/ingress-class.ts";
-import type { Secret } from "../../../../api/kinds/secret.ts";
-import { contentVersion } from "../../../../lib/content-version.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { IngressClass } from "#api/kinds/networking/ingress-class.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import { ingressHosts } from "../../contract/host-owners.ts";
 import { compareOldestFirst, findIngressClass, isOwnClass } from "../../contract/ingress-class.ts";
 import { anyHost, ingressKey } from "../../contract/ingress-routes.ts";

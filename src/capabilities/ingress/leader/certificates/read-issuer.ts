@@ -1,6 +1,6 @@
 /** Reads where certificates are ordered: from a ConfigMap of kube-system, and a Secret of the same name for an account. */
-import type { ConfigMap } from "../../../../api/kinds/config-map.ts";
-import type { Secret } from "../../../../api/kinds/secret.ts";
+import type { ConfigMap } from "#api/kinds/config-map.ts";
+import type { Secret } from "#api/kinds/secret.ts";
 import type { Issuer } from "./certificate-authority.ts";
 
 export type ReadIssuer =

@@ -1,19 +1,19 @@
 import { afterAll, describe, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../../test/support/apiserver/test-api.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { formatDay } from "#lib/format-day.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { AttentionWatch } from "#telemetry/attention/attention-watch.ts";
+import type { TroubleView } from "#telemetry/attention/plan.ts";
+import type { ExtensionContext } from "#telemetry/extension.ts";
+import { createFollow } from "#telemetry/touched-topics.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import {
   lifeMs,
   SimulatedAuthority,
-} from "../../../../../test/support/capabilities/ingress/leader/certificates/simulated-authority.ts";
-import { ApiClient } from "../../../../client/api-client.ts";
-import { SharedInformers } from "../../../../client/shared-informers.ts";
-import { runControllers } from "../../../../controllers/start-controllers.ts";
-import { formatDay } from "../../../../lib/format-day.ts";
-import { silentLogger } from "../../../../lib/logger.ts";
-import { seededRandom } from "../../../../lib/random.ts";
-import { AttentionWatch } from "../../../../telemetry/attention/attention-watch.ts";
-import type { TroubleView } from "../../../../telemetry/attention/plan.ts";
-import type { ExtensionContext } from "../../../../telemetry/extension.ts";
-import { createFollow } from "../../../../telemetry/touched-topics.ts";
+} from "#test/support/capabilities/ingress/leader/certificates/simulated-authority.ts";
 import { OrderError } from "./certificate-authority.ts";
 import { certificatesTelemetry } from "./certificates-telemetry.ts";
 import { ingressCertificatesController } from "./reconcile.ts";

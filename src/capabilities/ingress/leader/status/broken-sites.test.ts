@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
-import { anIngress, aRule } from "../../../../../test/support/capabilities/ingress/contract/ingresses.ts";
-import { makeNode, makePod, makeService } from "../../../../../test/support/client/objects.ts";
-import type { Ingress } from "../../../../api/kinds/networking/ingress.ts";
-import type { Service } from "../../../../api/kinds/service.ts";
-import { emptyServices } from "../../../../telemetry/attention/empty-services.ts";
-import { Findings } from "../../../../telemetry/attention/trouble.ts";
-import { applicationAddresses } from "../../../../telemetry/topics/addresses.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { emptyServices } from "#telemetry/attention/empty-services.ts";
+import { Findings } from "#telemetry/attention/trouble.ts";
+import { applicationAddresses } from "#telemetry/topics/addresses.ts";
+import { anIngress, aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
+import { makeNode, makePod, makeService } from "#test/support/client/objects.ts";
 import { findBrokenSites, type SiteInputs } from "./broken-sites.ts";
 
 const createdAt = "2026-01-01T00:00:00Z";

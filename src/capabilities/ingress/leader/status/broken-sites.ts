@@ -1,15 +1,15 @@
 /** Turns sites that can only answer 503, or whose name is taken, into problems of `attention`, one for each cause. Pure. */
-import type { Ingress } from "../../../../api/kinds/networking/ingress.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
-import type { Service } from "../../../../api/kinds/service.ts";
-import { parseTime } from "../../../../api/meta/time.ts";
-import { findServicePort } from "../../../../api/services/ingress-backend.ts";
-import { hasSelector, lacksTargetPort, selectsPod } from "../../../../api/services/service-endpoint.ts";
-import { isFromFuture } from "../../../../lib/dates.ts";
-import { hashName } from "../../../../lib/hash-name.ts";
-import type { Findings, Trouble } from "../../../../telemetry/attention/trouble.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { findServicePort } from "#api/services/ingress-backend.ts";
+import { hasSelector, lacksTargetPort, selectsPod } from "#api/services/service-endpoint.ts";
+import { isFromFuture } from "#lib/dates.ts";
+import { hashName } from "#lib/hash-name.ts";
+import type { Findings, Trouble } from "#telemetry/attention/trouble.ts";
 import type { IngressProblem, IngressRoute } from "../../contract/ingress-routes.ts";
 import { findRouteProblems, type RouteInputs } from "./route-problems.ts";
 import { findRefusedNames, findTakenNames } from "./taken-names.ts";

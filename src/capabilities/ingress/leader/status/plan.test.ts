@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { aClass, anIngress, aRule } from "../../../../../test/support/capabilities/ingress/contract/ingresses.ts";
-import { makeNode, makeService, readyConditions } from "../../../../../test/support/client/objects.ts";
-import { type Secret, secretSchema } from "../../../../api/kinds/secret.ts";
-import type { Service } from "../../../../api/kinds/service.ts";
-import { withLanAddressCondition } from "../../../../api/services/lan-address.ts";
+import { type Secret, secretSchema } from "#api/kinds/secret.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { withLanAddressCondition } from "#api/services/lan-address.ts";
+import { aClass, anIngress, aRule } from "#test/support/capabilities/ingress/contract/ingresses.ts";
+import { makeNode, makeService, readyConditions } from "#test/support/client/objects.ts";
 import { type IngressInputs, planIngresses } from "./plan.ts";
 
 const makeBoard = (name: string, ports: string | undefined, labels = {}) =>

@@ -1,14 +1,14 @@
 /** Computes the addresses and the problems of Ingresses. */
 
-import type { Ingress } from "../../../../api/kinds/networking/ingress.ts";
-import type { IngressClass } from "../../../../api/kinds/networking/ingress-class.ts";
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import type { Secret } from "../../../../api/kinds/secret.ts";
-import { lacksNetwork } from "../../../../api/rules/scheduling/board-taints.ts";
-import { ingressPortsAnnotation } from "../../../../api/services/ingress-ports.ts";
-import { lanAddressOf } from "../../../../api/services/lan-address.ts";
-import { balancerAddresses } from "../../../../controllers/service-load-balancer/plan.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { IngressClass } from "#api/kinds/networking/ingress-class.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import { lacksNetwork } from "#api/rules/scheduling/board-taints.ts";
+import { ingressPortsAnnotation } from "#api/services/ingress-ports.ts";
+import { lanAddressOf } from "#api/services/lan-address.ts";
+import { balancerAddresses } from "#controllers/service-load-balancer/plan.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { withoutYieldedHosts } from "../../contract/board-hosts.ts";
 import { findForeignBackends, foreignSignInServices } from "../../contract/foreign-services.ts";
 import { HostOwners } from "../../contract/host-owners.ts";

@@ -1,16 +1,16 @@
 /** Writes the addresses of Ingresses to their status, and records events about their problems. */
-import { ingressResource } from "../../../../api/kinds/networking/ingress.ts";
-import { ingressClassResource } from "../../../../api/kinds/networking/ingress-class.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { type Secret, secretResource } from "../../../../api/kinds/secret.ts";
-import { serviceResource } from "../../../../api/kinds/service.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { LastingEvents } from "../../../../controllers/lasting-events.ts";
-import { StatusWriter } from "../../../../controllers/status-writer.ts";
-import { epochMs } from "../../../../lib/dates.ts";
+import { ingressResource } from "#api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Secret, secretResource } from "#api/kinds/secret.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { LastingEvents } from "#controllers/lasting-events.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
+import { epochMs } from "#lib/dates.ts";
 import { certificateSecrets, ingressKey } from "../../contract/ingress-routes.ts";
 import type { CertificateAuthority } from "../certificates/certificate-authority.ts";
 import { planIngresses } from "./plan.ts";

@@ -1,10 +1,10 @@
 /** Finds the routes that lack a Service, a port, passwords or a sign-in service. Pure. */
-import type { Ingress } from "../../../../api/kinds/networking/ingress.ts";
-import type { Secret } from "../../../../api/kinds/secret.ts";
-import type { Service } from "../../../../api/kinds/service.ts";
-import { isComposeName } from "../../../../api/services/compose-name.ts";
-import { hasBackendPort } from "../../../../api/services/ingress-backend.ts";
-import { parseAddress } from "../../../../lib/ipv4.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { isComposeName } from "#api/services/compose-name.ts";
+import { hasBackendPort } from "#api/services/ingress-backend.ts";
+import { parseAddress } from "#lib/ipv4.ts";
 import { serviceRestrictionKeys } from "../../contract/foreign-guards.ts";
 import {
   computeIngressRoutes,

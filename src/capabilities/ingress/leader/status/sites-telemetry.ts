@@ -1,12 +1,12 @@
 /** Adds the web sites that visitors cannot use to `attention`. */
-import { endpointSliceResource } from "../../../../api/kinds/discovery/endpoint-slice.ts";
-import { ingressResource } from "../../../../api/kinds/networking/ingress.ts";
-import { ingressClassResource } from "../../../../api/kinds/networking/ingress-class.ts";
-import { secretResource } from "../../../../api/kinds/secret.ts";
-import { serviceResource } from "../../../../api/kinds/service.ts";
-import { serviceNameLabel } from "../../../../api/services/service-endpoint.ts";
-import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
-import { isOfflineIn } from "../../../../telemetry/topics/fleet-view.ts";
+import { endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
+import { ingressResource } from "#api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { serviceNameLabel } from "#api/services/service-endpoint.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
+import { isOfflineIn } from "#telemetry/topics/fleet-view.ts";
 import { compareOldestFirst } from "../../contract/ingress-class.ts";
 import { listServedIngresses } from "../certificates/plan.ts";
 import { findBrokenSites } from "./broken-sites.ts";

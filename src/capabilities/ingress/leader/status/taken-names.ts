@@ -1,6 +1,6 @@
 /** Explains the `.local` hosts that boards leave to another machine, or do not announce. Pure. */
-import type { Ingress } from "../../../../api/kinds/networking/ingress.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
+import type { Ingress } from "#api/kinds/networking/ingress.ts";
+import type { Node } from "#api/kinds/node.ts";
 import { listYieldedHosts, yieldsAnnotation } from "../../contract/board-hosts.ts";
 import type { IngressProblem } from "../../contract/ingress-routes.ts";
 import { chooseAnnouncedNames, listLocalNames, localNamesMax, readTakenNames } from "../../contract/local-names.ts";

@@ -1,5 +1,5 @@
 /** Divides the bytes that have crossed a board's uplink among their purposes. Pure. */
-import type { UplinkUse } from "../../../../protocol/telemetry/node-telemetry.ts";
+import type { UplinkUse } from "#protocol/telemetry/node-telemetry.ts";
 
 export type UplinkBytes = UplinkUse["bytes"];
 

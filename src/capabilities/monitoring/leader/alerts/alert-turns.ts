@@ -1,6 +1,6 @@
 /** Holds back the alerts of a noisy source, so that it cannot use up what the receiver accepts in a day. None is lost by that. */
-import { lifetimes } from "../../../../lib/lifetimes.ts";
-import { Rates } from "../../../../lib/rates.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { Rates } from "#lib/rates.ts";
 import type { Alert } from "../../contract/alert-receiver.ts";
 
 export interface Turn {

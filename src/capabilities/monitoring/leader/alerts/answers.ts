@@ -1,7 +1,7 @@
 /** Reads a receiver's answer: whether the message arrived, why not, and when the next one may be sent. Pure. */
 
 import { z } from "zod";
-import { jsonAs } from "../../../../lib/parse-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { isChatType, type ReceiverType } from "../../contract/receiver-types.ts";
 import type { Destination, WebAnswer } from "../ports.ts";
 

@@ -1,10 +1,6 @@
 /** Discord, Slack and Telegram as receivers. The server on loopback answers as their documentation describes. */
 import { describe, expect, it } from "vitest";
-import {
-  crash,
-  offline,
-  openAlertBench,
-} from "../../../../../test/support/capabilities/monitoring/leader/alerts/alert-bench.ts";
+import { crash, offline, openAlertBench } from "#test/support/capabilities/monitoring/leader/alerts/alert-bench.ts";
 import { testAnnotation } from "../../contract/receiver-types.ts";
 
 const secret = "s3cr3t-T0KEN";

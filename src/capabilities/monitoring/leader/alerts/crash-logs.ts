@@ -1,11 +1,11 @@
 /** Adds the last log lines of crashed containers to alerts that begin, for a receiver that asks for them. */
 
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { buildLogEndRequest, readLogEnd } from "../../../../apiserver/streams/log/read-log-end.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { untilAborted } from "../../../../lib/until-aborted.ts";
-import type { Problems } from "../../../../telemetry/attention/lasting-problems.ts";
-import { containerFailure } from "../../../../telemetry/verdicts/container-failure.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { buildLogEndRequest, readLogEnd } from "#apiserver/streams/log/read-log-end.ts";
+import { epochMs } from "#lib/dates.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
+import type { Problems } from "#telemetry/attention/lasting-problems.ts";
+import { containerFailure } from "#telemetry/verdicts/container-failure.ts";
 import type { Alert, AlertReceiver } from "../../contract/alert-receiver.ts";
 import { type DestinationContext, withTimeout } from "../destinations/destination-work.ts";
 

@@ -1,8 +1,8 @@
 /** Finds the dashboard's address. Pure. */
 
-import { serverNamesAnnotation } from "../../../../api/mesh-annotations.ts";
-import { parseEndpoint } from "../../../../lib/endpoint.ts";
-import type { TroubleView } from "../../../../telemetry/attention/plan.ts";
+import { serverNamesAnnotation } from "#api/mesh-annotations.ts";
+import { parseEndpoint } from "#lib/endpoint.ts";
+import type { TroubleView } from "#telemetry/attention/plan.ts";
 
 /**
  * Returns the dashboard's address at a voter that is online. A `serverName` is preferred, because it may also work from

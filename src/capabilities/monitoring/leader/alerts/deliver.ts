@@ -1,7 +1,7 @@
 /** Sends one message to a receiver. */
 
-import { epochMs } from "../../../../lib/dates.ts";
-import { messageOf } from "../../../../lib/errors.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
 import type { AlertReceiver } from "../../contract/alert-receiver.ts";
 import { allowedUrlSchemes, type ReceiverType } from "../../contract/receiver-types.ts";
 import { type DestinationContext, withTimeout } from "../destinations/destination-work.ts";

@@ -1,8 +1,8 @@
 /** Writes the times of alerts for a reader in the receiver's time zone. Pure. */
 
-import { timeZoneAnnotation } from "../../../../api/board-labels.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import { isTimeZone, type TimeZone } from "../../../../api/rules/cron-job/time-zone.ts";
+import { timeZoneAnnotation } from "#api/board-labels.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { isTimeZone, type TimeZone } from "#api/rules/cron-job/time-zone.ts";
 
 export interface LocalClock {
   /** A name such as `Europe/Berlin`. */

@@ -1,6 +1,6 @@
 /** The messages for ntfy, webhooks, MQTT and Alertmanager. Pure. */
 
-import { formatTime } from "../../../../api/meta/time.ts";
+import { formatTime } from "#api/meta/time.ts";
 import type { Alert } from "../../contract/alert-receiver.ts";
 import type { WebRequest } from "../ports.ts";
 import { formatSlackText, postJson } from "./chat-messages.ts";

@@ -3,18 +3,12 @@
  * sent, so an alert keeps its id and is not lost when the leader changes.
  */
 
-import { formatTime, parseTime } from "../../../../api/meta/time.ts";
-import { chooseSurplus } from "../../../../lib/choose-surplus.ts";
-import { fnv1a } from "../../../../lib/fnv.ts";
-import { lifetimes } from "../../../../lib/lifetimes.ts";
-import {
-  endMs,
-  findEndMs,
-  isSiteAway,
-  lastsMs,
-  type Problem,
-} from "../../../../telemetry/attention/lasting-problems.ts";
-import { type ProblemView, problemAbsentForMs } from "../../../../telemetry/attention/problem-absence.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import { chooseSurplus } from "#lib/choose-surplus.ts";
+import { fnv1a } from "#lib/fnv.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { endMs, findEndMs, isSiteAway, lastsMs, type Problem } from "#telemetry/attention/lasting-problems.ts";
+import { type ProblemView, problemAbsentForMs } from "#telemetry/attention/problem-absence.ts";
 import type { Alert, AlertReceiver } from "../../contract/alert-receiver.ts";
 import { receiverProblemId } from "../outlet-troubles.ts";
 

@@ -1,11 +1,7 @@
 /** When alerts begin and end, and how they are delivered. */
 import { describe, expect, it } from "vitest";
-import {
-  crash,
-  offline,
-  openAlertBench,
-} from "../../../../../test/support/capabilities/monitoring/leader/alerts/alert-bench.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { crash, offline, openAlertBench } from "#test/support/capabilities/monitoring/leader/alerts/alert-bench.ts";
 import { testAnnotation } from "../../contract/receiver-types.ts";
 
 const titles = (messages: readonly { readonly title: string }[]) => messages.map(({ title }) => title);

@@ -1,16 +1,16 @@
 /** The leader's loop for one receiver: plans its alerts, records them, and delivers them. No receiver waits for another. */
 
-import { formatTime } from "../../../../api/meta/time.ts";
-import { backoffMs } from "../../../../lib/backoff.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
-import type { Attentions } from "../../../../telemetry/attention/attention-watch.ts";
-import { type Problems, trackProblems } from "../../../../telemetry/attention/lasting-problems.ts";
-import type { TroubleView } from "../../../../telemetry/attention/plan.ts";
-import { describeBoards } from "../../../../telemetry/attention/problem-absence.ts";
-import { receiversPage } from "../../../../telemetry/attention/problem-page.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { Attentions } from "#telemetry/attention/attention-watch.ts";
+import { type Problems, trackProblems } from "#telemetry/attention/lasting-problems.ts";
+import type { TroubleView } from "#telemetry/attention/plan.ts";
+import { describeBoards } from "#telemetry/attention/problem-absence.ts";
+import { receiversPage } from "#telemetry/attention/problem-page.ts";
 import type { Alert, AlertReceiver } from "../../contract/alert-receiver.ts";
 import { destinationNamespace } from "../../contract/destination-settings.ts";
 import { defaultHeartbeatSeconds, testAnnotation } from "../../contract/receiver-types.ts";

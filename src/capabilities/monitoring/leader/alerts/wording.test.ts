@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { makeNode } from "../../../../../test/support/client/objects.ts";
-import { runtimeTimeZone } from "../../../../api/rules/cron-job/time-zone.ts";
-import { parseRoute } from "../../../../dashboard/routes.ts";
-import type { Attention } from "../../../../protocol/telemetry/news.ts";
-import { findProblemPage } from "../../../../telemetry/attention/problem-page.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { parseRoute } from "#dashboard/routes.ts";
+import type { Attention } from "#protocol/telemetry/news.ts";
+import { findProblemPage } from "#telemetry/attention/problem-page.ts";
+import { makeNode } from "#test/support/client/objects.ts";
 import type { Alert } from "../../contract/alert-receiver.ts";
 import { findDashboardUrl } from "./dashboard-links.ts";
 import { chooseTimeZone } from "./local-times.ts";

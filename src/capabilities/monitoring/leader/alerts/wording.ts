@@ -1,10 +1,10 @@
 /** The text of a message for a person: what has happened, where, since when, and what to do. Pure. */
 
-import { formatDuration } from "../../../../lib/duration-text.ts";
-import { utf8Length } from "../../../../lib/utf8-length.ts";
-import { describeImpact } from "../../../../telemetry/attention/describe-impact.ts";
-import { isSiteAway } from "../../../../telemetry/attention/lasting-problems.ts";
-import { attentionPage } from "../../../../telemetry/attention/problem-page.ts";
+import { formatDuration } from "#lib/duration-text.ts";
+import { utf8Length } from "#lib/utf8-length.ts";
+import { describeImpact } from "#telemetry/attention/describe-impact.ts";
+import { isSiteAway } from "#telemetry/attention/lasting-problems.ts";
+import { attentionPage } from "#telemetry/attention/problem-page.ts";
 import type { Alert } from "../../contract/alert-receiver.ts";
 import { formatClockTime, formatZoneName, type LocalClock } from "./local-times.ts";
 import type { Batch } from "./plan.ts";

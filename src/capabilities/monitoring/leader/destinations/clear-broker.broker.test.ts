@@ -1,10 +1,10 @@
 import { connectAsync } from "mqtt";
 import { expect, it, onTestFinished } from "vitest";
-import { openExportBench } from "../../../../../test/support/capabilities/monitoring/leader/destinations/export-bench.ts";
-import { eventually } from "../../../../../test/support/lib/eventually.ts";
-import { Mosquitto } from "../../../../../test/support/platform/mqtt/mosquitto.ts";
-import { readRetained } from "../../../../../test/support/platform/mqtt/read-retained.ts";
-import { secretResource } from "../../../../api/kinds/secret.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { openExportBench } from "#test/support/capabilities/monitoring/leader/destinations/export-bench.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { Mosquitto } from "#test/support/platform/mqtt/mosquitto.ts";
+import { readRetained } from "#test/support/platform/mqtt/read-retained.ts";
 import { telemetryExportResource } from "../../contract/telemetry-export.ts";
 
 const root = "bramble/home/telemetry/v1";

@@ -1,12 +1,12 @@
 /** Finds the fleet's retained topics on a user's broker, and deletes them when the fleet leaves that broker. */
 
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { delay } from "../../../../lib/clock.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import { telemetryRoot, telemetryTopic } from "../../../../protocol/telemetry/topics.ts";
-import { BrokerOutlet } from "../../../../telemetry/broker-outlet.ts";
-import { discoveryFilter, isDiscoveryOf } from "../../../../telemetry/topics/discovery.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { delay } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { telemetryRoot, telemetryTopic } from "#protocol/telemetry/topics.ts";
+import { BrokerOutlet } from "#telemetry/broker-outlet.ts";
+import { discoveryFilter, isDiscoveryOf } from "#telemetry/topics/discovery.ts";
 import { notClearedReason, type TelemetryExport } from "../../contract/telemetry-export.ts";
 import type { BrokerSession, Destination } from "../ports.ts";
 import { causeLengthMax, type DestinationContext, type DestinationJob, withTimeout } from "./destination-work.ts";

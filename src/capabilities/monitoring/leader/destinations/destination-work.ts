@@ -1,11 +1,11 @@
 /** The context of the leader's job for one receiver or broker, and helpers for waiting and reporting. */
 
-import { withCondition } from "../../../../api/meta/condition.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import type { ApiClient } from "../../../../client/api-client.ts";
-import type { Clock } from "../../../../lib/clock.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import type { LeaderContext } from "../../../../telemetry/extension.ts";
+import { withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import type { Clock } from "#lib/clock.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { LeaderContext } from "#telemetry/extension.ts";
 import { deliveringCondition } from "../../contract/destination-settings.ts";
 import type { TelemetryExport } from "../../contract/telemetry-export.ts";
 import type { Carrier } from "../ports.ts";

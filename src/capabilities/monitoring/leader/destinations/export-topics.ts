@@ -3,14 +3,14 @@
  * publisher at a time, and the last will signals when there is none.
  */
 
-import { isConditionTrue } from "../../../../api/meta/condition.ts";
-import { backoffMs } from "../../../../lib/backoff.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
-import { telemetryTopic } from "../../../../protocol/telemetry/topics.ts";
-import { BrokerOutlet } from "../../../../telemetry/broker-outlet.ts";
-import { isDiscoveryOf } from "../../../../telemetry/topics/discovery.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { backoffMs } from "#lib/backoff.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { telemetryTopic } from "#protocol/telemetry/topics.ts";
+import { BrokerOutlet } from "#telemetry/broker-outlet.ts";
+import { isDiscoveryOf } from "#telemetry/topics/discovery.ts";
 import { brokerSchemes, deliveringCondition } from "../../contract/destination-settings.ts";
 import {
   hasRetainedTopics,

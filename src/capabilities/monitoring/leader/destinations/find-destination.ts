@@ -1,10 +1,10 @@
 /** Resolves the address of a receiver or broker from its object, its Secret and the fleet's Services. Pure. */
 
-import type { Secret } from "../../../../api/kinds/secret.ts";
-import type { Service } from "../../../../api/kinds/service.ts";
-import { clusterDomain } from "../../../../api/services/cluster-dns.ts";
-import type { ObjectCache } from "../../../../client/object-cache.ts";
-import { percentDecode } from "../../../../lib/percent-decode.ts";
+import type { Secret } from "#api/kinds/secret.ts";
+import type { Service } from "#api/kinds/service.ts";
+import { clusterDomain } from "#api/services/cluster-dns.ts";
+import type { ObjectCache } from "#client/object-cache.ts";
+import { percentDecode } from "#lib/percent-decode.ts";
 import { type DestinationSpec, readSecretText } from "../../contract/destination.ts";
 import { destinationNamespace, findUrlError } from "../../contract/destination-settings.ts";
 import type { Destination } from "../ports.ts";

@@ -1,10 +1,10 @@
 /** While this voter leads, runs one job for each receiver and each export. Without any, none of their code is loaded. */
 
-import { secretResource } from "../../../../api/kinds/secret.ts";
-import { serviceResource } from "../../../../api/kinds/service.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../../api/resource.ts";
-import type { SharedInformers } from "../../../../client/shared-informers.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 import { alertReceiverResource } from "../../contract/alert-receiver.ts";
 import type { DestinationSpec } from "../../contract/destination.ts";
 import { destinationNamespace } from "../../contract/destination-settings.ts";

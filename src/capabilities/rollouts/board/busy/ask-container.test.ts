@@ -2,12 +2,12 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { podObject } from "../../../../../test/support/agent/test-board.ts";
-import { VirtualClock } from "../../../../../test/support/lib/virtual-clock.ts";
-import type { AgentContext } from "../../../../agent/agent-context.ts";
-import { label } from "../../../../agent/pod/observed-pod.ts";
-import { PausedContainers } from "../../../../agent/pod/paused-containers.ts";
-import { podSchema } from "../../../../api/kinds/pod.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { PausedContainers } from "#agent/pod/paused-containers.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { podObject } from "#test/support/agent/test-board.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { askContainer } from "./ask-container.ts";
 
 const running = { id: "1", state: "running", labels: { [label.role]: "app", [label.container]: "till" } };

@@ -1,14 +1,14 @@
 /** Asks a pod's container once whether it may stop. Only a clear yes is one. */
 
-import type { AgentContext } from "../../../../agent/agent-context.ts";
-import { label, observePod } from "../../../../agent/pod/observed-pod.ts";
-import { execCommand } from "../../../../agent/pod/secret-command.ts";
-import { fetchHttpStatus } from "../../../../agent/probes/probe-action.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { endsWithin } from "../../../../lib/clock.ts";
-import { formatDuration } from "../../../../lib/duration-text.ts";
-import { hasErrorCode } from "../../../../lib/errors.ts";
-import { lifetimes } from "../../../../lib/lifetimes.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { label, observePod } from "#agent/pod/observed-pod.ts";
+import { execCommand } from "#agent/pod/secret-command.ts";
+import { fetchHttpStatus } from "#agent/probes/probe-action.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { endsWithin } from "#lib/clock.ts";
+import { formatDuration } from "#lib/duration-text.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import { readStopQuestion, type StopQuestion } from "../../contract/busy/stop-question.ts";
 import { isRefusal, type StopAnswer } from "../../contract/busy/stop-request.ts";
 

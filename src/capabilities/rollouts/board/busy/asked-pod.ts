@@ -1,11 +1,11 @@
 /** Asks one pod's container again and again while an update waits for it, and decides when its turn may stop it. */
 
 import { join } from "node:path";
-import type { ExtensionHost } from "../../../../agent/extension.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { containerOrderAnnotation } from "../../../../api/rules/container-order.ts";
-import { lifetimes } from "../../../../lib/lifetimes.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { isBeingStopped, isRefusal, type StopAnswer, stopRequest } from "../../contract/busy/stop-request.ts";
 import { askContainer, askEveryMs, limitOf } from "./ask-container.ts";
 import { WaitRecord } from "./wait-record.ts";

@@ -1,8 +1,8 @@
 /** Asks all of a board's containers before a reboot or an upgrade. */
 import { dirname, join } from "node:path";
-import type { AgentContext } from "../../../../agent/agent-context.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodActive } from "../../../../api/kinds/pod-state.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
 import { hasStopQuestion } from "../../contract/busy/annotations.ts";
 import type { RestartPurpose, RestartQuestion } from "../../contract/busy/restart-question.ts";
 import { isRefusal } from "../../contract/busy/stop-request.ts";

@@ -1,12 +1,8 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
-import {
-  type RolloutBench,
-  rolloutBench,
-  sensorPod,
-} from "../../../../../test/support/capabilities/rollouts/board/rollout-bench.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { containerOrderAnnotation } from "../../../../api/rules/container-order.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { type RolloutBench, rolloutBench, sensorPod } from "#test/support/capabilities/rollouts/board/rollout-bench.ts";
 import { mayStopCondition } from "../../contract/busy/annotations.ts";
 import { type StopRequest, stopRequest } from "../../contract/busy/stop-request.ts";
 

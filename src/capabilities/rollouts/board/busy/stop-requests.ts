@@ -1,6 +1,6 @@
 /** Answers the leader's requests to stop pods, and keeps a pod running whose container says "not now" at the last moment. */
-import type { ExtensionHost } from "../../../../agent/extension.ts";
-import type { SliceView } from "../../../../agent/slice/slice-view.ts";
+import type { ExtensionHost } from "#agent/extension.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
 import { stopRequestAnnotation } from "../../contract/busy/annotations.ts";
 import { buildMayStopCondition, withoutStop } from "../../contract/busy/stop-request.ts";
 import { AskedPod } from "./asked-pod.ts";

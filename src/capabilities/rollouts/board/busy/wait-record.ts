@@ -1,9 +1,9 @@
 /** How long "not now" has delayed a stop. It is kept in a file, so that no restart begins a limit again. */
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { z } from "zod";
-import type { AgentContext } from "../../../../agent/agent-context.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
+import type { AgentContext } from "#agent/agent-context.ts";
+import { messageOf } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 
 const recordSchema = z.object({
   waitedMs: z.number(),

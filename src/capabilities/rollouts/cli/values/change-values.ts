@@ -1,11 +1,11 @@
 /** Implements `bramble values set` and `bramble values unset`. */
 
 import { closeSync, openSync, readSync } from "node:fs";
-import { contentBytesMax } from "../../../../api/validation/keyed-data.ts";
-import { configKey, dnsSubdomain } from "../../../../api/validation/names.ts";
-import type { PlaceFlags } from "../../../../cli/objects/object-options.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
+import { contentBytesMax } from "#api/validation/keyed-data.ts";
+import { configKey, dnsSubdomain } from "#api/validation/names.ts";
+import type { PlaceFlags } from "#cli/objects/object-options.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
 import { boardSelector, planValueChange, type ValueChanges } from "../../contract/values/value-change.ts";
 import { changeVariables, type VariableFlags } from "./change-variables.ts";
 import { formatKindAndName, missingBaseError } from "./read-families.ts";

@@ -1,13 +1,13 @@
 /** `bramble values set` and `unset` for the variables of an application. They plan as the dashboard's form does. */
-import { type ObjectChange, planWorkloadChange } from "../../../../api/requests/object-change.ts";
-import { findGroup } from "../../../../api/rules/applications/application-ref.ts";
-import { readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { listContainers } from "../../../../api/rules/template-containers.ts";
-import { changeObject } from "../../../../cli/objects/edit/change-object.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import { parsePlainObject } from "../../../../cli/objects/plain-object.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import { type ObjectChange, planWorkloadChange } from "#api/requests/object-change.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { listContainers } from "#api/rules/template-containers.ts";
+import { changeObject } from "#cli/objects/edit/change-object.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { parsePlainObject } from "#cli/objects/plain-object.ts";
+import { UsageError } from "#lib/errors.ts";
 import { decodeUtf8 } from "../../contract/values/family.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import type { ValueChanges } from "../../contract/values/value-change.ts";

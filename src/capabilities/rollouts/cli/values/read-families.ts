@@ -1,11 +1,11 @@
 /** Reads ConfigMaps and Secrets with their variants, and the boards. */
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { secretResource } from "../../../../api/kinds/secret.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import { ApiClient } from "../../../../client/api-client.ts";
-import { isForbidden } from "../../../../client/refusal.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { isForbidden } from "#client/refusal.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type Board, toBoard, type Values, type ValuesKind, variantBaseName } from "../../contract/values/variant.ts";
 import type { NamedFamily } from "../../contract/variables/plan-value.ts";
 

@@ -1,11 +1,11 @@
 /** Finds the workloads that the argument of `bramble values` names, with the objects that their variables come from. */
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { findWorkloadTargets, type WorkloadNeed } from "../../../../cli/objects/application-targets.ts";
-import { findNamedApplication } from "../../../../cli/objects/named-application.ts";
-import type { PlaceFlags } from "../../../../cli/objects/object-options.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import { parsePlainObject } from "../../../../cli/objects/plain-object.ts";
-import { parseTarget } from "../../../../cli/objects/targets.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { findWorkloadTargets, type WorkloadNeed } from "#cli/objects/application-targets.ts";
+import { findNamedApplication } from "#cli/objects/named-application.ts";
+import type { PlaceFlags } from "#cli/objects/object-options.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { parsePlainObject } from "#cli/objects/plain-object.ts";
+import { parseTarget } from "#cli/objects/targets.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import type { Application } from "../../contract/variables/list-variables.ts";
 import type { NamedFamily } from "../../contract/variables/plan-value.ts";

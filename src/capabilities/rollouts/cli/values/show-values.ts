@@ -1,9 +1,9 @@
 /** `bramble values show`: lists all variants with their keys, or one board's values with their sources. */
 
-import type { PlaceFlags } from "../../../../cli/objects/object-options.ts";
-import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
-import { type OutputFormat, textTable } from "../../../../cli/output.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import type { PlaceFlags } from "#cli/objects/object-options.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
+import { type OutputFormat, textTable } from "#cli/output.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import {
   describeSelectedBoards,
   listVariantProblems,

@@ -1,8 +1,8 @@
 /** Registers `bramble values`. */
 import { type Command, Option } from "commander";
-import { type Flags, namespacedCommand, type Open } from "../../../../cli/objects/object-options.ts";
-import { formatOption } from "../../../../cli/output.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import { type Flags, namespacedCommand, type Open } from "#cli/objects/object-options.ts";
+import { formatOption } from "#cli/output.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type ChangeFlags, changeValues, parseAssignments } from "./change-values.ts";
 import { type ShowFlags, showValues } from "./show-values.ts";
 

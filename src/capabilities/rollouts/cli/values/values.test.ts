@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../../test/support/apiserver/test-api.ts";
-import { brambleCommand, connectionTo } from "../../../../../test/support/cli/bramble-command.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 const home = "/api/v1/namespaces/default";
 const folder = mkdtempSync(join(tmpdir(), "bramble-values-"));

@@ -1,5 +1,5 @@
 /** The annotations with which a running container says "not now" (`docs/design/rollouts.md`). */
-import type { AnnotatedObject } from "../../../../api/meta/json-annotation.ts";
+import type { AnnotatedObject } from "#api/meta/json-annotation.ts";
 
 /** In a pod's template: a command that is run before an update, reboot or upgrade. Any exit code but 0 means "not now". */
 export const mayStopCommandAnnotation = "bramble.io/may-stop-command";

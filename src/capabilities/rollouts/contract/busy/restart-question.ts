@@ -1,5 +1,5 @@
 /** The service with which a board asks its containers before it reboots, or restarts for an upgrade. */
-import { defineService } from "../../../../lib/parts/part-service.ts";
+import { defineService } from "#lib/parts/part-service.ts";
 
 export interface RestartQuestion {
   /** Names a container that says "not now" within its limit; undefined if the board may restart. Never rejects. */

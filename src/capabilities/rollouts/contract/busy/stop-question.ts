@@ -1,8 +1,8 @@
 /** Reads how a pod wants to be asked whether it may stop. Pure. */
-import type { AnnotatedObject } from "../../../../api/meta/json-annotation.ts";
-import { commandAdvice, parseAnnotatedCommand } from "../../../../api/rules/annotated-command.ts";
-import { parseDurationMs } from "../../../../lib/duration-text.ts";
-import { lifetimes } from "../../../../lib/lifetimes.ts";
+import type { AnnotatedObject } from "#api/meta/json-annotation.ts";
+import { commandAdvice, parseAnnotatedCommand } from "#api/rules/annotated-command.ts";
+import { parseDurationMs } from "#lib/duration-text.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
 import {
   hasStopQuestion,
   mayStopCommandAnnotation,

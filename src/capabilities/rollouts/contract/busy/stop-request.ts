@@ -3,11 +3,11 @@
  * That may be old by then, so the leader also writes a *turn*, for which the board asks once more.
  */
 import { z } from "zod";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { defineJsonAnnotation } from "../../../../api/meta/json-annotation.ts";
-import { isStoppedForValues } from "../../../../api/rules/changed-values.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { isStoppedForValues } from "#api/rules/changed-values.ts";
 import { mayStopCondition, stopRequestAnnotation } from "./annotations.ts";
 
 const requestSchema = z.object({

@@ -1,9 +1,9 @@
 /** Derives the history of a workload from its revisions and pods, for `bramble rollout history` and the dashboard. Pure. */
 
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodActive, isPodReady } from "../../../../api/kinds/pod-state.ts";
-import { changedValuesAnnotation } from "../../../../api/rules/changed-values.ts";
-import type { WorkloadRevision } from "../../../../api/rules/workload-revisions.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive, isPodReady } from "#api/kinds/pod-state.ts";
+import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
+import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
 import { revisionBuilds } from "../revision-builds.ts";
 import { explainUnreadyPod } from "../unready-pod.ts";
 import { listTemplateChanges } from "./template-changes.ts";

@@ -1,10 +1,10 @@
 /** Lists the differences between two pod templates. It names fields, and shows no values except images. Pure. */
 
-import { isPlainObject } from "../../../../api/meta/schema.ts";
-import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
-import { restartedAtKey } from "../../../../api/rules/template-essence.ts";
-import type { RevisionTemplate } from "../../../../api/rules/workload-revisions.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { stoppedLabel } from "#api/rules/stopped-workload.ts";
+import { restartedAtKey } from "#api/rules/template-essence.ts";
+import type { RevisionTemplate } from "#api/rules/workload-revisions.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { contentAnnotation } from "../annotations.ts";
 import { stampAnnotation } from "../values/stamped-copies.ts";
 

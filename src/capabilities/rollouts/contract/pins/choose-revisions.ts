@@ -1,15 +1,15 @@
 /** Chooses the revision to which each board is pinned, for `bramble rollout pin` and the dashboard. Pure. */
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { podTemplateSpecSchema } from "../../../../api/kinds/pod-template.ts";
-import { isConditionTrue } from "../../../../api/meta/condition.ts";
-import type { BoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
-import { matchesNodeSelectorAndAffinity } from "../../../../api/rules/scheduling/node-affinity.ts";
-import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
-import type { WorkloadRevision } from "../../../../api/rules/workload-revisions.ts";
-import { memoize } from "../../../../lib/memoize.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import type { BoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import { stoppedLabel } from "#api/rules/stopped-workload.ts";
+import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
+import { memoize } from "#lib/memoize.ts";
 import { isNoticePod } from "../notice-pod.ts";
 
 export interface PinFacts {

@@ -1,10 +1,10 @@
 /** Pins in the words that commands and pages share. Pure. */
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { parseTime } from "../../../../api/meta/time.ts";
-import { formatAge } from "../../../../api/printing.ts";
-import { type BoardPin, type BoardPins, pinnedBoards } from "../../../../api/rules/daemon-set/board-pins.ts";
-import type { WorkloadRevision } from "../../../../api/rules/workload-revisions.ts";
-import { formatBoardNames } from "../../../../lib/board-names.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { formatAge } from "#api/printing.ts";
+import { type BoardPin, type BoardPins, pinnedBoards } from "#api/rules/daemon-set/board-pins.ts";
+import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { findRevisionOfVersion } from "./choose-revisions.ts";
 
 const reminderDays = 90;

@@ -1,9 +1,9 @@
 /** What a person should know before a board moves to another revision. Pure. */
-import { podTemplateSpecSchema } from "../../../../api/kinds/pod-template.ts";
-import type { AnnotatedObject } from "../../../../api/meta/json-annotation.ts";
-import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
-import type { WorkloadRevision } from "../../../../api/rules/workload-revisions.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
+import type { AnnotatedObject } from "#api/meta/json-annotation.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { pausedAnnotation, readBooleanAnnotation, stampsValues } from "../annotations.ts";
 import { listValueReferences } from "../values/value-uses.ts";
 import { type PinFacts, versionOfRevision } from "./choose-revisions.ts";

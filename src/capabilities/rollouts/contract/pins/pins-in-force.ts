@@ -1,9 +1,9 @@
-import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodActive } from "../../../../api/kinds/pod-state.ts";
-import { type BoardPins, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import { templateHash, versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
-import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { type BoardPins, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { stoppedLabel } from "#api/rules/stopped-workload.ts";
 
 /**
  * Returns the pins that decide their boards' versions now: none while the DaemonSet is stopped. A pin whose revision is

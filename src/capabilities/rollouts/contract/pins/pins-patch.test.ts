@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { pinnedBoards, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
+import { pinnedBoards, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { unreadablePinsWarnings } from "./describe-pins.ts";
 import { pinsPatch } from "./pins-patch.ts";
 

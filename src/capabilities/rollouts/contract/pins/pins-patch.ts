@@ -1,6 +1,6 @@
 /** Makes the patch that pins and unpins boards. Pure. */
-import type { AnnotatedObject } from "../../../../api/meta/json-annotation.ts";
-import { type BoardPin, pinnedBoards, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
+import type { AnnotatedObject } from "#api/meta/json-annotation.ts";
+import { type BoardPin, pinnedBoards, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 
 export const pinnedBoardsMax = 1_000;
 

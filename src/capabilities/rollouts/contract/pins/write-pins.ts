@@ -1,11 +1,11 @@
 /** Reads what a pin depends on, and writes pins, for commands and pages. */
-import { pathOfObject } from "../../../../api/api-path.ts";
-import { mergePatch, readObject } from "../../../../api/requests/plain-objects.ts";
-import { readRevisions } from "../../../../api/requests/read-revisions.ts";
-import { pinnedBoards, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { hasStatus, httpStatus, type SendRequest } from "../../../../api/send-request.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import { pathOfObject } from "#api/api-path.ts";
+import { mergePatch, readObject } from "#api/requests/plain-objects.ts";
+import { readRevisions } from "#api/requests/read-revisions.ts";
+import { pinnedBoards, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { hasStatus, httpStatus, type SendRequest } from "#api/send-request.ts";
+import { UsageError } from "#lib/errors.ts";
 import { readRolloutStatus, readSelectedPods } from "../history/read-history.ts";
 import type { PinFacts } from "./choose-revisions.ts";
 import { pinsPatch } from "./pins-patch.ts";

@@ -2,11 +2,11 @@
  * Tracks how long each board or pod of a rollout has been in its state. A new leader restarts the timers, unless a
  * pod's timestamps are plausible: otherwise nightly power cuts would keep a day-long stage from ever ending.
  */
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { boardRestartsOf } from "../../../../api/kinds/pod-disruption.ts";
-import { isPodReady } from "../../../../api/kinds/pod-state.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { parseTime } from "../../../../api/meta/time.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardRestartsOf } from "#api/kinds/pod-disruption.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
 import { countRestarts, findNotReadyCause, type Member } from "./member.ts";
 
 export interface Times {

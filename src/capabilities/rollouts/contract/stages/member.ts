@@ -1,10 +1,10 @@
 /** A member is one unit of a rollout: a DaemonSet's board, a StatefulSet's pod, or a Deployment's replica. Pure. */
 
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodReady } from "../../../../api/kinds/pod-state.ts";
-import { isConditionTrue } from "../../../../api/meta/condition.ts";
-import { announcedVersion } from "../../../images/contract/announced-version.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
 import { readNextVersionReadiness } from "../next-version.ts";
 import { crashesMax, findCrashedContainer, isVerdictOfBoard } from "../trial.ts";
 import { explainUnreadyPod } from "../unready-pod.ts";

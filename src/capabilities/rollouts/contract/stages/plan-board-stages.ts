@@ -1,8 +1,8 @@
 /** Decides which boards may take a change that has no pods in the API, such as a BoardJob. Stages pass as in a rollout. Pure. */
-import type { Node } from "../../../../api/kinds/node.ts";
-import { resolvePercent } from "../../../../api/meta/int-or-string.ts";
-import { matchesLabelSelector } from "../../../../api/selectors/label-selector.ts";
-import { formatBoardNames } from "../../../../lib/board-names.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { resolvePercent } from "#api/meta/int-or-string.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { pausedAnnotation } from "../annotations.ts";
 import type { RolloutStage } from "../rollout-policy.ts";
 import { stageWaitSeconds } from "./stages.ts";

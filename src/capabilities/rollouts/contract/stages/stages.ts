@@ -1,9 +1,9 @@
 /** Divides a rollout's boards or pods among its stages. Pure. */
 
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import { isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { resolvePercent } from "../../../../api/meta/int-or-string.ts";
-import { matchesLabelSelector } from "../../../../api/selectors/label-selector.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
+import { resolvePercent } from "#api/meta/int-or-string.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
 import { defaultWaitSeconds, type RolloutStage } from "../rollout-policy.ts";
 import { canTest, type Member } from "./member.ts";
 

@@ -1,8 +1,8 @@
 /** Checks the time windows for replacing pods, with the leader's clock and each board's time zone. Pure. */
 
-import { timeZoneAnnotation } from "../../../../api/board-labels.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import { knownZoneOrUtc, type TimeZones } from "../../../../api/rules/cron-job/time-zone.ts";
+import { timeZoneAnnotation } from "#api/board-labels.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { knownZoneOrUtc, type TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import type { RolloutHours } from "../hours.ts";
 import { checkTimeWindow } from "../next-version.ts";
 

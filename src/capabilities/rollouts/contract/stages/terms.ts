@@ -1,7 +1,7 @@
 /** The rollout settings from a workload's annotations and its RolloutPolicy. Pure. */
 
-import type { IntOrString } from "../../../../api/meta/int-or-string.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import type { IntOrString } from "#api/meta/int-or-string.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import {
   approvedAnnotation,
   autoRollbackAnnotation,

@@ -2,7 +2,7 @@
  * Decides how far a change may go: a workload's version, an upgrade, or reboots. A stage passes on proof, never on
  * silence: one of its members must have been Ready with the change for the stage's whole wait. Pure.
  */
-import { resolvePercent } from "../../../../api/meta/int-or-string.ts";
+import { resolvePercent } from "#api/meta/int-or-string.ts";
 import type { RolloutStage } from "../rollout-policy.ts";
 
 /** A board or pod of a stage. */

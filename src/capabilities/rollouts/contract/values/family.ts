@@ -1,5 +1,5 @@
 /** Helpers for a "family": a ConfigMap or Secret with its per-board variants. For code that has no cache. */
-import { bytesOfBase64 } from "../../../../api/meta/base64.ts";
+import { bytesOfBase64 } from "#api/meta/base64.ts";
 import { dataEntries, type Entry, resolveValues, variantPriority } from "./resolve.ts";
 import { type Board, selectsBoard, type Values, variantSelection, variantSelectorText } from "./variant.ts";
 import { findVariantFaults, type VariantFault } from "./variant-faults.ts";

@@ -1,8 +1,8 @@
 /** Computes one board's view of a ConfigMap or Secret, by overriding its keys with the variants for that board. */
 
-import { base64ByteLength } from "../../../../api/meta/base64.ts";
-import { contentBytesMax } from "../../../../api/validation/keyed-data.ts";
-import { memoize } from "../../../../lib/memoize.ts";
+import { base64ByteLength } from "#api/meta/base64.ts";
+import { contentBytesMax } from "#api/validation/keyed-data.ts";
+import { memoize } from "#lib/memoize.ts";
 import { type Board, reaches, selectsBoard, type Values, variantBaseName, variantSelection } from "./variant.ts";
 
 export interface Entry {

@@ -1,8 +1,8 @@
 /** Finds the values that pods really run, for a restore, which brings no revisions back. Pure. */
-import { isConfigMap, isSecret } from "../../../../api/kinds/kind-guards.ts";
-import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
+import { isConfigMap, isSecret } from "#api/kinds/kind-guards.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
 import { valuesDifferAnnotation } from "../annotations.ts";
 import { type FindValues, readStampedFamily, resolveStamp, valuesRecord } from "./stamped-copies.ts";
 import { listValueReferences } from "./value-uses.ts";

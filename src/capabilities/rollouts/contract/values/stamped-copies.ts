@@ -4,12 +4,12 @@
  */
 
 import { z } from "zod";
-import type { Container } from "../../../../api/kinds/container.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
-import { defineJsonAnnotation } from "../../../../api/meta/json-annotation.ts";
-import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
-import { memoize } from "../../../../lib/memoize.ts";
+import type { Container } from "#api/kinds/container.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { variantOfLabel } from "#api/rules/variant-label.ts";
+import { memoize } from "#lib/memoize.ts";
 import type { Family } from "./family.ts";
 import { nodesAnnotation, type Values, type ValuesKind } from "./variant.ts";
 

@@ -1,11 +1,11 @@
 /** The request that sets or removes keys for one board or group. `bramble values` and the dashboard share it. */
 
-import { apiPath, pathOfObject, resourceOfKind } from "../../../../api/api-path.ts";
-import type { ApiRequest } from "../../../../api/exchange.ts";
-import { base64OfBytes } from "../../../../api/meta/base64.ts";
-import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { hashName } from "../../../../lib/hash-name.ts";
+import { apiPath, pathOfObject, resourceOfKind } from "#api/api-path.ts";
+import type { ApiRequest } from "#api/exchange.ts";
+import { base64OfBytes } from "#api/meta/base64.ts";
+import { variantOfLabel } from "#api/rules/variant-label.ts";
+import { UsageError } from "#lib/errors.ts";
+import { hashName } from "#lib/hash-name.ts";
 import { decodeUtf8 } from "./family.ts";
 import { dataEntries } from "./resolve.ts";
 import {

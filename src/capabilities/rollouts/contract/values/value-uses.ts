@@ -1,7 +1,7 @@
 /** The ConfigMaps and Secrets that a pod or a template reads, in variables and volumes. */
-import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
-import { rootCaName } from "../../../../api/root-ca-name.ts";
-import { memoize } from "../../../../lib/memoize.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { rootCaName } from "#api/root-ca-name.ts";
+import { memoize } from "#lib/memoize.ts";
 import type { Entry } from "./resolve.ts";
 import type { ValuesKind } from "./variant.ts";
 

@@ -1,6 +1,6 @@
 /** Explains why a variant does not take effect. Warnings, events, commands and the dashboard share these texts. */
 
-import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
+import { variantOfLabel } from "#api/rules/variant-label.ts";
 import type { Resolved, Tie } from "./resolve.ts";
 import { nodesAnnotation, parseSelection, type Values, variantBaseName, variantSelectorText } from "./variant.ts";
 

@@ -1,11 +1,11 @@
 /** A variant: a ConfigMap or Secret whose keys replace those of another one, its base, on some boards. */
 
-import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
-import { type LabelRequirement, type Labels, matchesRequirements } from "../../../../api/selectors/label-selector.ts";
-import { parseLabelSelector } from "../../../../api/selectors/parse-label-selector.ts";
-import { hashName } from "../../../../lib/hash-name.ts";
-import { memoize } from "../../../../lib/memoize.ts";
-import { ownValue } from "../../../../lib/own-value.ts";
+import { variantOfLabel } from "#api/rules/variant-label.ts";
+import { type LabelRequirement, type Labels, matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
+import { hashName } from "#lib/hash-name.ts";
+import { memoize } from "#lib/memoize.ts";
+import { ownValue } from "#lib/own-value.ts";
 
 /**
  * On a variant: a label selector for the boards that get its values, such as `room=greenhouse`. In a Compose

@@ -1,8 +1,8 @@
 /** Tells of the pinned boards that a variable's value does not reach. Pure. */
-import type { AnnotatedObject } from "../../../../api/meta/json-annotation.ts";
-import { readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
-import { formatBoardNames } from "../../../../lib/board-names.ts";
+import type { AnnotatedObject } from "#api/meta/json-annotation.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { variantOfLabel } from "#api/rules/variant-label.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { type Board, nodesAnnotation, selectsBoard } from "../values/variant.ts";
 import { allBoards } from "./plan-value.ts";
 

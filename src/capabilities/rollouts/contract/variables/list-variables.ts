@@ -1,9 +1,9 @@
 /** Finds the variables of a workload's containers, and where each gets its values. Pure. */
 
-import type { EnvFromSource, EnvVar } from "../../../../api/kinds/container.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { isAddedVariable } from "../../../../api/rules/secret-scripts.ts";
-import { listContainers, type TemplateContainer, unescapeDollars } from "../../../../api/rules/template-containers.ts";
+import type { EnvFromSource, EnvVar } from "#api/kinds/container.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { isAddedVariable } from "#api/rules/secret-scripts.ts";
+import { listContainers, type TemplateContainer, unescapeDollars } from "#api/rules/template-containers.ts";
 import { valuesOnBoard } from "../values/family.ts";
 import { dataEntries } from "../values/resolve.ts";
 import { formatValuesRef, type ValuesRef } from "../values/stamped-copies.ts";

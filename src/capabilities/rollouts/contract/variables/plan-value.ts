@@ -1,7 +1,7 @@
 /** Plans the change of one key of a ConfigMap or Secret, for all boards or for some. Pure. */
-import { base64OfText } from "../../../../api/meta/base64.ts";
-import type { ObjectChange } from "../../../../api/requests/object-change.ts";
-import { applyMergePatch } from "../../../../api-machinery/patch/merge-patch.ts";
+import { base64OfText } from "#api/meta/base64.ts";
+import type { ObjectChange } from "#api/requests/object-change.ts";
+import { applyMergePatch } from "#api-machinery/patch/merge-patch.ts";
 import type { Family } from "../values/family.ts";
 import { dataEntries } from "../values/resolve.ts";
 import type { ValuesRef } from "../values/stamped-copies.ts";

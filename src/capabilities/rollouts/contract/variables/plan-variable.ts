@@ -1,10 +1,10 @@
 /** Decides where the change of an application's variable is stored, and plans it. Pure. */
 
-import type { ObjectChange } from "../../../../api/requests/object-change.ts";
-import { planWorkloadChange } from "../../../../api/requests/object-change.ts";
-import { findGroup } from "../../../../api/rules/applications/application-ref.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { sourceAnnotation } from "../../../../api/rules/manifests/plan-prune.ts";
+import type { ObjectChange } from "#api/requests/object-change.ts";
+import { planWorkloadChange } from "#api/requests/object-change.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import {
   escapeDollars,
   listContainers,
@@ -13,9 +13,9 @@ import {
   type TemplateContainer,
   unescapeDollars,
   type VariableSource,
-} from "../../../../api/rules/template-containers.ts";
-import { applyMergePatch } from "../../../../api-machinery/patch/merge-patch.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+} from "#api/rules/template-containers.ts";
+import { applyMergePatch } from "#api-machinery/patch/merge-patch.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { ValuesRef } from "../values/stamped-copies.ts";
 import { isSameSelector } from "../values/value-change.ts";
 import { nameVariablesObject, restartAnnotation, type ValuesKind } from "../values/variant.ts";

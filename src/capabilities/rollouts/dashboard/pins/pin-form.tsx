@@ -1,22 +1,22 @@
 /** Pins boards to a revision of an application, and unpins them. */
 
 import { useSignal } from "@preact/signals";
-import { apiPath } from "../../../../api/api-path.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { WorkloadRevision } from "../../../../api/rules/workload-revisions.ts";
-import { buildPatchAction, readWorkload } from "../../../../dashboard/link/change-workload.ts";
-import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
-import { notAllowed, useIsAllowed } from "../../../../dashboard/parts/actions.tsx";
-import { nameOnPage } from "../../../../dashboard/parts/application-link.tsx";
-import { SelectField } from "../../../../dashboard/parts/form/fields.tsx";
-import { GroupForm } from "../../../../dashboard/parts/form/group-form.tsx";
-import type { GroupFormProps } from "../../../../dashboard/parts/group-action.tsx";
-import { useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import type { WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
-import { formatCount, startSentence } from "../../../../dashboard/state/format-values.ts";
-import { workloads } from "../../../../dashboard/store.ts";
-import { formatBoardNames } from "../../../../lib/board-names.ts";
-import { nameImages } from "../../../../protocol/telemetry/describe-versions.ts";
+import { apiPath } from "#api/api-path.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
+import { buildPatchAction, readWorkload } from "#dashboard/link/change-workload.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { notAllowed, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { nameOnPage } from "#dashboard/parts/application-link.tsx";
+import { SelectField } from "#dashboard/parts/form/fields.tsx";
+import { GroupForm } from "#dashboard/parts/form/group-form.tsx";
+import type { GroupFormProps } from "#dashboard/parts/group-action.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { formatCount, startSentence } from "#dashboard/state/format-values.ts";
+import { workloads } from "#dashboard/store.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { nameImages } from "#protocol/telemetry/describe-versions.ts";
 import {
   chooseRevisions,
   findRevisionOfVersion,

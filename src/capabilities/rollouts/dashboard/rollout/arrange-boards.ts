@@ -1,12 +1,12 @@
 /** Sorts the boards of a rollout into sections by stage, and within them into groups with the same reason. Pure. */
-import type { TileGroup, TileSection } from "../../../../dashboard/parts/tile-groups.tsx";
-import { compareNames } from "../../../../dashboard/state/by-name.ts";
-import type { PodState, WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
-import { formatAge } from "../../../../dashboard/state/format-values.ts";
-import { podTone } from "../../../../dashboard/state/pod-health.ts";
-import type { Tone } from "../../../../dashboard/state/tone.ts";
-import { isOfVersion } from "../../../../protocol/telemetry/describe-versions.ts";
-import type { BoardProgress, RunningVersion } from "../../../../protocol/telemetry/workload-telemetry.ts";
+import type { TileGroup, TileSection } from "#dashboard/parts/tile-groups.tsx";
+import { compareNames } from "#dashboard/state/by-name.ts";
+import type { PodState, WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { formatAge } from "#dashboard/state/format-values.ts";
+import { podTone } from "#dashboard/state/pod-health.ts";
+import type { Tone } from "#dashboard/state/tone.ts";
+import { isOfVersion } from "#protocol/telemetry/describe-versions.ts";
+import type { BoardProgress, RunningVersion } from "#protocol/telemetry/workload-telemetry.ts";
 
 export interface MarkedVersion extends RunningVersion {
   /** A short text that tells the version from the others without its colour. */

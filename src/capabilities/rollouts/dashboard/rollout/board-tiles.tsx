@@ -1,10 +1,10 @@
 /** The boards of a rollout as small tiles in their version's colour. Each group of tiles states its reason. */
-import { TileSections } from "../../../../dashboard/parts/tile-groups.tsx";
-import { hrefOf } from "../../../../dashboard/routes.ts";
-import type { WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
-import { isRollingOut, ownedPods } from "../../../../dashboard/state/workload-progress.ts";
-import { now, podsByName } from "../../../../dashboard/store.ts";
-import { describeCount } from "../../../../protocol/telemetry/describe-versions.ts";
+import { TileSections } from "#dashboard/parts/tile-groups.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { isRollingOut, ownedPods } from "#dashboard/state/workload-progress.ts";
+import { now, podsByName } from "#dashboard/store.ts";
+import { describeCount } from "#protocol/telemetry/describe-versions.ts";
 import { arrangeBoards, markVersions, type Tile } from "./arrange-boards.ts";
 
 interface BoardTilesProps {

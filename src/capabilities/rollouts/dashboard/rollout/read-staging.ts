@@ -1,10 +1,10 @@
 /** Reads a workload with the policies that it could follow. */
-import { listObjects } from "../../../../api/requests/plain-objects.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
-import { readWorkload } from "../../../../dashboard/link/change-workload.ts";
-import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
-import type { ObjectPlace } from "../../../../dashboard/routes.ts";
+import { listObjects } from "#api/requests/plain-objects.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { readWorkload } from "#dashboard/link/change-workload.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import type { ObjectPlace } from "#dashboard/routes.ts";
 import { rolloutPolicyName } from "../../contract/annotations.ts";
 import { resolvePolicy } from "../../contract/gradual-policy.ts";
 import type { RolloutPolicy, RolloutStage } from "../../contract/rollout-policy.ts";

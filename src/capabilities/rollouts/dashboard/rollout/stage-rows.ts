@@ -1,7 +1,7 @@
 /** Converts between the stages of a policy and the rows of their form. Pure. */
-import type { LabelSelector } from "../../../../api/meta/label-selector.ts";
-import { labelSelectorText } from "../../../../api/selectors/label-selector.ts";
-import { FieldError } from "../../../../lib/errors.ts";
+import type { LabelSelector } from "#api/meta/label-selector.ts";
+import { labelSelectorText } from "#api/selectors/label-selector.ts";
+import { FieldError } from "#lib/errors.ts";
 import type { RolloutStage } from "../../contract/rollout-policy.ts";
 
 export interface StageRow {

@@ -1,20 +1,20 @@
 /** Says in which stages a workload gets new versions, and has the form that changes them. */
 
-import { planWorkloadChange } from "../../../../api/requests/object-change.ts";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { matchesLabelSelector } from "../../../../api/selectors/label-selector.ts";
-import { Sections } from "../../../../dashboard/extension.tsx";
-import { buildPatchAction } from "../../../../dashboard/link/change-workload.ts";
-import type { PlannedChange } from "../../../../dashboard/link/planned-change.ts";
-import { useIsAllowed } from "../../../../dashboard/parts/actions.tsx";
-import { ChangeForm } from "../../../../dashboard/parts/form/change-form.tsx";
-import { CheckField, ListField, SelectField, TextField } from "../../../../dashboard/parts/form/fields.tsx";
-import { OpenedForm } from "../../../../dashboard/parts/form/opened-form.tsx";
-import { type Draft, useDraft } from "../../../../dashboard/parts/form/use-draft.ts";
-import type { WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
-import { formatCount } from "../../../../dashboard/state/format-values.ts";
-import { boardsByName } from "../../../../dashboard/store.ts";
-import { FieldError } from "../../../../lib/errors.ts";
+import { planWorkloadChange } from "#api/requests/object-change.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
+import { Sections } from "#dashboard/extension.tsx";
+import { buildPatchAction } from "#dashboard/link/change-workload.ts";
+import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { CheckField, ListField, SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
+import { OpenedForm } from "#dashboard/parts/form/opened-form.tsx";
+import { type Draft, useDraft } from "#dashboard/parts/form/use-draft.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { formatCount } from "#dashboard/state/format-values.ts";
+import { boardsByName } from "#dashboard/store.ts";
+import { FieldError } from "#lib/errors.ts";
 import { policyAnnotation } from "../../contract/annotations.ts";
 import { gradualPolicyName, resolvePolicy } from "../../contract/gradual-policy.ts";
 import type { Staging } from "./read-staging.ts";

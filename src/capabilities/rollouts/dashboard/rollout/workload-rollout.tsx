@@ -2,13 +2,13 @@
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { apiPath } from "../../../../api/api-path.ts";
-import { buildPatchAction } from "../../../../dashboard/link/change-workload.ts";
-import { ActionButton } from "../../../../dashboard/parts/actions.tsx";
-import { useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import type { WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
-import { isFreshlyUndone, isRollingOut } from "../../../../dashboard/state/workload-progress.ts";
-import { session } from "../../../../dashboard/store.ts";
+import { apiPath } from "#api/api-path.ts";
+import { buildPatchAction } from "#dashboard/link/change-workload.ts";
+import { ActionButton } from "#dashboard/parts/actions.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { isFreshlyUndone, isRollingOut } from "#dashboard/state/workload-progress.ts";
+import { session } from "#dashboard/store.ts";
 import { valuesDifferAnnotation } from "../../contract/annotations.ts";
 import { approvalPatch, pausePatch } from "../../contract/patches.ts";
 import { BoardTiles } from "./board-tiles.tsx";

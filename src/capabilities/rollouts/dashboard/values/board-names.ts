@@ -1,4 +1,4 @@
-import { boardsByName, hidden, podsByName } from "../../../../dashboard/store.ts";
+import { boardsByName, hidden, podsByName } from "#dashboard/store.ts";
 
 /** The boards that can be chosen for a value. A user who may not see boards gets those that run the user's pods. */
 export function listBoardNames(): readonly string[] {

@@ -1,9 +1,9 @@
 /** The ConfigMaps and Secrets that have other values on one board. Shows nothing if there are none. */
 
-import { useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../../dashboard/routes.ts";
-import type { BoardState } from "../../../../dashboard/state/fleet-state.ts";
-import { seenNamespaces } from "../../../../dashboard/store.ts";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import type { BoardState } from "#dashboard/state/fleet-state.ts";
+import { seenNamespaces } from "#dashboard/store.ts";
 import { selectsBoard, variantBaseName } from "../../contract/values/variant.ts";
 import { listVariants } from "./read-family.ts";
 

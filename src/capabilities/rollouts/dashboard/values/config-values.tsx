@@ -1,13 +1,13 @@
 /** The values of a ConfigMap or Secret with those of its variants, or the values that one board gets. */
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
-import { buildPatchAction } from "../../../../dashboard/link/change-workload.ts";
-import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
-import { useIsAllowed } from "../../../../dashboard/parts/actions.tsx";
-import { Nothing } from "../../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import { type ConfigPlace, hrefOf } from "../../../../dashboard/routes.ts";
-import { boardsByName, hidden } from "../../../../dashboard/store.ts";
+import { buildPatchAction } from "#dashboard/link/change-workload.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { Nothing } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { type ConfigPlace, hrefOf } from "#dashboard/routes.ts";
+import { boardsByName, hidden } from "#dashboard/store.ts";
 import { describeSelectedBoards, listVariantProblems, valuesOnBoard } from "../../contract/values/family.ts";
 import { boardSelector } from "../../contract/values/value-change.ts";
 import { restartAnnotation, type Values, variantBaseName } from "../../contract/values/variant.ts";

@@ -1,8 +1,8 @@
 /** Says whether and where the change of a variable restarts pods. Pure. */
 
-import { readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
-import { describeDelay, describeRollout, isUpdatedOnDelete } from "../../../../dashboard/link/change-workload.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { variantOfLabel } from "#api/rules/variant-label.ts";
+import { describeDelay, describeRollout, isUpdatedOnDelete } from "#dashboard/link/change-workload.ts";
 import { readBooleanAnnotation, wantsSafeRollouts } from "../../contract/annotations.ts";
 import { valuesOnBoard } from "../../contract/values/family.ts";
 import { variantPriority } from "../../contract/values/resolve.ts";

@@ -1,14 +1,14 @@
 /** Gives a variable of an application one value on the ticked boards. */
-import { listContainers } from "../../../../api/rules/template-containers.ts";
-import { isChangeable } from "../../../../dashboard/link/change-workload.ts";
-import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
-import { ChangeForm } from "../../../../dashboard/parts/form/change-form.tsx";
-import { useDraft } from "../../../../dashboard/parts/form/use-draft.ts";
-import type { GroupFormProps } from "../../../../dashboard/parts/group-action.tsx";
-import { Answered, useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import type { WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
-import { formatCount } from "../../../../dashboard/state/format-values.ts";
-import { boards as knownBoards, pods, workloads } from "../../../../dashboard/store.ts";
+import { listContainers } from "#api/rules/template-containers.ts";
+import { isChangeable } from "#dashboard/link/change-workload.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { useDraft } from "#dashboard/parts/form/use-draft.ts";
+import type { GroupFormProps } from "#dashboard/parts/group-action.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { formatCount } from "#dashboard/state/format-values.ts";
+import { boards as knownBoards, pods, workloads } from "#dashboard/store.ts";
 import { type Application, listVariableRows } from "../../contract/variables/list-variables.ts";
 import { WorkloadChoice } from "../workload-choice.tsx";
 import { planGroupValue, selectByName } from "./plan-group-value.ts";

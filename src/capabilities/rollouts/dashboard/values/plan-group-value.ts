@@ -1,5 +1,5 @@
 /** Plans one value of a variable for boards that were chosen by name. Pure. */
-import type { PlannedChange } from "../../../../dashboard/link/planned-change.ts";
+import type { PlannedChange } from "#dashboard/link/planned-change.ts";
 import { valuesOnBoard } from "../../contract/values/family.ts";
 import { boardSelector, isSameSelector } from "../../contract/values/value-change.ts";
 import { type Board, hostnameLabel, variantSelection, variantSelectorText } from "../../contract/values/variant.ts";

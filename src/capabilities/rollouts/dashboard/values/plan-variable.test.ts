@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
+import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { boardSelector } from "../../contract/values/value-change.ts";
 import { type Application, listVariableRows } from "../../contract/variables/list-variables.ts";
 import type { NamedFamily } from "../../contract/variables/plan-value.ts";

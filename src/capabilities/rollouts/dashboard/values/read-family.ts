@@ -1,12 +1,12 @@
 /** Reads ConfigMaps and Secrets with their variants. Each function may throw `ApiError`. */
 import { z } from "zod";
-import { apiPath } from "../../../../api/api-path.ts";
-import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
-import { hasStatus } from "../../../../api/send-request.ts";
-import { labelValue } from "../../../../api/validation/names.ts";
-import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
-import { listAll, listRows } from "../../../../dashboard/link/list-objects.ts";
-import type { ConfigKind } from "../../../../dashboard/routes.ts";
+import { apiPath } from "#api/api-path.ts";
+import { variantOfLabel } from "#api/rules/variant-label.ts";
+import { hasStatus } from "#api/send-request.ts";
+import { labelValue } from "#api/validation/names.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { listAll, listRows } from "#dashboard/link/list-objects.ts";
+import type { ConfigKind } from "#dashboard/routes.ts";
 import type { ValuesRef } from "../../contract/values/stamped-copies.ts";
 import { variantBaseName } from "../../contract/values/variant.ts";
 import type { NamedFamily } from "../../contract/variables/plan-value.ts";

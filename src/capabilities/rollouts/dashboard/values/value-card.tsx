@@ -2,13 +2,13 @@
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { Action, KubeApi } from "../../../../dashboard/link/kube-api.ts";
-import type { PlannedChange } from "../../../../dashboard/link/planned-change.ts";
-import { ChangeForm } from "../../../../dashboard/parts/form/change-form.tsx";
-import { OpenedForm } from "../../../../dashboard/parts/form/opened-form.tsx";
-import { type Draft, useDraft } from "../../../../dashboard/parts/form/use-draft.ts";
-import { Nothing } from "../../../../dashboard/parts/page.tsx";
-import { UsageError } from "../../../../lib/errors.ts";
+import type { Action, KubeApi } from "#dashboard/link/kube-api.ts";
+import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import { ChangeForm } from "#dashboard/parts/form/change-form.tsx";
+import { OpenedForm } from "#dashboard/parts/form/opened-form.tsx";
+import { type Draft, useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { Nothing } from "#dashboard/parts/page.tsx";
+import { UsageError } from "#lib/errors.ts";
 import type { VariableEdit } from "../../contract/variables/plan-variable.ts";
 import type { ValueRow } from "../../contract/variables/value-rows.ts";
 import { listBoardNames } from "./board-names.ts";

@@ -1,5 +1,5 @@
 /** The input of the form that sets or removes one value. Pure. */
-import { UsageError } from "../../../../lib/errors.ts";
+import { UsageError } from "#lib/errors.ts";
 import { boardSelector, isSameSelector } from "../../contract/values/value-change.ts";
 import { parseSelection } from "../../contract/values/variant.ts";
 import { allBoards } from "../../contract/variables/plan-value.ts";

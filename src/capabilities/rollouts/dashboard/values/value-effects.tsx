@@ -1,10 +1,10 @@
 /** The values that boards get or lose through a change of their labels. */
 
-import { useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../../dashboard/routes.ts";
-import { findFlips, type LabelChange } from "../../../../dashboard/state/label-edits.ts";
-import { seenNamespaces } from "../../../../dashboard/store.ts";
-import { formatBoardNames } from "../../../../lib/board-names.ts";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { findFlips, type LabelChange } from "#dashboard/state/label-edits.ts";
+import { seenNamespaces } from "#dashboard/store.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { selectsBoard, variantBaseName, variantSelectorText } from "../../contract/values/variant.ts";
 import { listVariants } from "./read-family.ts";
 

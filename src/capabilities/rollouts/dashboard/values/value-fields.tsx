@@ -1,8 +1,8 @@
 /** The fields of the form that sets one value. */
 
-import { CheckField, SelectField, TextField } from "../../../../dashboard/parts/form/fields.tsx";
-import type { Draft } from "../../../../dashboard/parts/form/use-draft.ts";
-import { boardsByName } from "../../../../dashboard/store.ts";
+import { CheckField, SelectField, TextField } from "#dashboard/parts/form/fields.tsx";
+import type { Draft } from "#dashboard/parts/form/use-draft.ts";
+import { boardsByName } from "#dashboard/store.ts";
 import { boardSelector } from "../../contract/values/value-change.ts";
 import { hostnameLabel } from "../../contract/values/variant.ts";
 import { allBoards } from "../../contract/variables/plan-value.ts";

@@ -1,7 +1,7 @@
 /** A table of values, with buttons to change and remove each. A secret value appears only on request. */
 import { useSignal } from "@preact/signals";
-import { Filter } from "../../../../dashboard/parts/page.tsx";
-import { hrefOf } from "../../../../dashboard/routes.ts";
+import { Filter } from "#dashboard/parts/page.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
 import type { ValueRow } from "../../contract/variables/value-rows.ts";
 
 export interface ValueTableProps {

@@ -1,8 +1,8 @@
 /** What the forms for a variable share: reading the application, and explaining the change. */
-import { Sections } from "../../../../dashboard/extension.tsx";
-import { buildPatchAction, readWorkload } from "../../../../dashboard/link/change-workload.ts";
-import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
-import type { WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
+import { Sections } from "#dashboard/extension.tsx";
+import { buildPatchAction, readWorkload } from "#dashboard/link/change-workload.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import type { Board } from "../../contract/values/variant.ts";
 import { type Application, listVariableReferences } from "../../contract/variables/list-variables.ts";

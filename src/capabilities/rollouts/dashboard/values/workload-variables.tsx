@@ -1,13 +1,13 @@
 /** The variables of an application for all boards, groups and single boards, wherever they are stored. */
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
-import { listContainers } from "../../../../api/rules/template-containers.ts";
-import { buildPatchAction, isChangeable } from "../../../../dashboard/link/change-workload.ts";
-import { useIsAllowed } from "../../../../dashboard/parts/actions.tsx";
-import { Answered, useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import type { WorkloadState } from "../../../../dashboard/state/fleet-state.ts";
-import { ownedPods } from "../../../../dashboard/state/workload-progress.ts";
-import { boards, hidden, podsByName } from "../../../../dashboard/store.ts";
+import { listContainers } from "#api/rules/template-containers.ts";
+import { buildPatchAction, isChangeable } from "#dashboard/link/change-workload.ts";
+import { useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { ownedPods } from "#dashboard/state/workload-progress.ts";
+import { boards, hidden, podsByName } from "#dashboard/store.ts";
 import { listVariantProblems } from "../../contract/values/family.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import type { Board } from "../../contract/values/variant.ts";

@@ -1,21 +1,21 @@
 /** The real controllers, with the test in the place of the boards' answers. */
 
 import { afterEach, describe, expect, it } from "vitest";
-import { administrator } from "../../../../../test/support/apiserver/test-api.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource, podSchema } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
 import {
   imageOf,
   type kinds,
   RolloutFleet,
   web,
-} from "../../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { brambleCommand, connectionTo } from "../../../../../test/support/cli/bramble-command.ts";
-import { ownFeatures } from "../../../../api/declared-features.ts";
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { type Pod, podResource, podSchema } from "../../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
+} from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { evenIfBusyAnnotation, mayStopCondition } from "../../contract/busy/annotations.ts";
 import { buildMayStopCondition, readStopAnswer, stopRequest } from "../../contract/busy/stop-request.ts";
 

@@ -1,16 +1,16 @@
 /** Has the boards ask their containers before an update stops them (`docs/design/rollouts.md`). */
-import { declaresFeature } from "../../../../api/declared-features.ts";
-import { isNodeReady, type Node, nodeResource } from "../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import type { Informer } from "../../../../client/informer.ts";
-import { LastingEvents } from "../../../../controllers/lasting-events.ts";
-import { PodWriter } from "../../../../controllers/pod-writer.ts";
-import type { PlannedStops, StopChecks, UpdatedWorkload } from "../../../../controllers/stop-checks.ts";
-import type { SuccessorWaits } from "../../../../controllers/successors.ts";
-import { formatBoardNames } from "../../../../lib/board-names.ts";
+import { declaresFeature } from "#api/declared-features.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import type { Informer } from "#client/informer.ts";
+import { LastingEvents } from "#controllers/lasting-events.ts";
+import { PodWriter } from "#controllers/pod-writer.ts";
+import type { PlannedStops, StopChecks, UpdatedWorkload } from "#controllers/stop-checks.ts";
+import type { SuccessorWaits } from "#controllers/successors.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { evenIfBusyAnnotation, hasStopQuestion, stopRequestAnnotation } from "../../contract/busy/annotations.ts";
 import { type StopRequest, stopRequest } from "../../contract/busy/stop-request.ts";
 import { planStops } from "./plan.ts";

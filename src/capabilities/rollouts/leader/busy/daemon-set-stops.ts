@@ -1,10 +1,10 @@
 /** Adds "not now" to a DaemonSet's gate: a busy board passes its turn on, also if its pod is deleted already. */
-import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { hashLabel, versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
-import { isOutdated } from "../../../../controllers/daemon-set/rollout.ts";
-import type { DaemonSetGate } from "../../../../controllers/update-gates.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { hashLabel, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { isOutdated } from "#controllers/daemon-set/rollout.ts";
+import type { DaemonSetGate } from "#controllers/update-gates.ts";
 import { explainBusyPod, hasPassedTurn, withoutStop } from "../../contract/busy/stop-request.ts";
 import { type BusyPods, isInQuestion } from "./busy-pods.ts";
 

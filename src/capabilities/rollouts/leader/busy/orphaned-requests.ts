@@ -1,19 +1,19 @@
 /** Withdraws the requests of deleted pods whose workload is deleted or stopped too, because only an update asks. */
-import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../../../api/kinds/apps/stateful-set.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { podOwner } from "../../../../api/rules/pod-owner.ts";
-import { type Controller, done } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import type { Informer } from "../../../../client/informer.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { PodWriter } from "../../../../controllers/pod-writer.ts";
-import type { UpdatedWorkload } from "../../../../controllers/stop-checks.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
+import { type Controller, done } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import type { Informer } from "#client/informer.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { PodWriter } from "#controllers/pod-writer.ts";
+import type { UpdatedWorkload } from "#controllers/stop-checks.ts";
 import { stopRequestAnnotation } from "../../contract/busy/annotations.ts";
 import { hasPassedTurn } from "../../contract/busy/stop-request.ts";
 

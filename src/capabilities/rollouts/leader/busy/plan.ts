@@ -1,7 +1,7 @@
 /** Decides which pods are asked whether they may stop, which must stay, and which get their turn. Pure. */
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { SuccessorWait } from "../../../../api/rules/successor-wait.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { SuccessorWait } from "#api/rules/successor-wait.ts";
+import { sameJson } from "#lib/same-json.ts";
 import {
   explainBusyPod,
   hasPassedTurn,

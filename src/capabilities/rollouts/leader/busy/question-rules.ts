@@ -1,15 +1,15 @@
 /** Refuses mistakes in the annotations for "not now", which would otherwise show only at the next update. */
 
-import type { KindRules } from "../../../../api/kind-rules.ts";
-import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../../../api/kinds/apps/stateful-set.ts";
-import { cronJobResource } from "../../../../api/kinds/batch/cron-job.ts";
-import { jobResource } from "../../../../api/kinds/batch/job.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { type Cause, forbidden, invalid } from "../../../../api/validation/cause.ts";
-import type { Feature } from "../../../../apiserver/admission/release-features.ts";
+import type { KindRules } from "#api/kind-rules.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { type Cause, forbidden, invalid } from "#api/validation/cause.ts";
+import type { Feature } from "#apiserver/admission/release-features.ts";
 import { hasStopQuestion, questionAnnotations } from "../../contract/busy/annotations.ts";
 import { type QuestionedPod, readStopQuestion } from "../../contract/busy/stop-question.ts";
 

@@ -1,11 +1,11 @@
 /** Tells an undo, which no container may delay, from an update. */
-import { controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
-import { replicaSetResource } from "../../../../api/kinds/apps/replica-set.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { revisionHistoryKey } from "../../../../api/rules/deployment/names.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { indexByControllerUid } from "../../../../controllers/indexes.ts";
-import type { UpdatedWorkload } from "../../../../controllers/stop-checks.ts";
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { revisionHistoryKey } from "#api/rules/deployment/names.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { indexByControllerUid } from "#controllers/indexes.ts";
+import type { UpdatedWorkload } from "#controllers/stop-checks.ts";
 import type { RolloutReader } from "../stages/rollout-reader.ts";
 import { daemonSetView, deploymentView, statefulSetView } from "../stages/views.ts";
 import type { Revision, WorkloadView } from "../stages/workload.ts";

@@ -1,7 +1,7 @@
 /** Lets a busy pod pass its turn on in a restart for changed values. */
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { restartingAnnotation } from "../../../../api/rules/changed-values.ts";
-import type { UpdatedWorkload } from "../../../../controllers/stop-checks.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { restartingAnnotation } from "#api/rules/changed-values.ts";
+import type { UpdatedWorkload } from "#controllers/stop-checks.ts";
 import { explainBusyPod, hasPassedTurn, withoutStop } from "../../contract/busy/stop-request.ts";
 import type { BusyPods } from "./busy-pods.ts";
 

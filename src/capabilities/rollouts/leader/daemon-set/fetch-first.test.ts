@@ -1,16 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import {
-  imageOf,
-  RolloutFleet,
-} from "../../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { timeZoneAnnotation } from "../../../../api/board-labels.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { serviceAccountResource } from "../../../../api/kinds/service-account.ts";
-import { loadedImageName, namespacePinName } from "../../../../api/rules/images/pod-images.ts";
-import { announcedVersion } from "../../../images/contract/announced-version.ts";
-import { imagePinResource } from "../../../images/contract/image-pin.ts";
-import { loadedImageResource } from "../../../images/contract/loaded-image.ts";
+import { timeZoneAnnotation } from "#api/board-labels.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { serviceAccountResource } from "#api/kinds/service-account.ts";
+import { loadedImageName, namespacePinName } from "#api/rules/images/pod-images.ts";
+import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
+import { imagePinResource } from "#capabilities/images/contract/image-pin.ts";
+import { loadedImageResource } from "#capabilities/images/contract/loaded-image.ts";
+import { imageOf, RolloutFleet } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { buildReadinessCondition, type Readiness } from "../../contract/next-version.ts";
 
 let fleet: RolloutFleet;

@@ -1,7 +1,7 @@
 /** Shows the boards that were left behind on the DaemonSet itself, which needs no RolloutState. Pure. */
-import type { DaemonSetStatus } from "../../../../api/kinds/apps/daemon-set-spec.ts";
-import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
+import type { DaemonSetStatus } from "#api/kinds/apps/daemon-set-spec.ts";
+import { findCondition, withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
 import { type LeftBehind, summarizeLeftBehind } from "../../contract/left-behind.ts";
 
 /** A DaemonSet's condition, present only while boards are left behind. */

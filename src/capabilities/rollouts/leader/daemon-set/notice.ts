@@ -1,9 +1,9 @@
 /** The pod that shows that a board cannot fetch the next version (`contract/notice-pod.ts`). Pure. */
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
-import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
-import type { BoardView, Target } from "../../../../controllers/daemon-set/board-view.ts";
-import { podForBoard } from "../../../../controllers/daemon-set/pod-for-board.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import type { BoardView, Target } from "#controllers/daemon-set/board-view.ts";
+import { podForBoard } from "#controllers/daemon-set/pod-for-board.ts";
 import { noticeGate } from "../../contract/notice-pod.ts";
 import { findFetchError } from "./fetch-first.ts";
 

@@ -1,16 +1,16 @@
 /** The admission steps for pins: they complete and validate the annotation, and check the pinned templates. */
 import { z } from "zod";
-import { ApiError } from "../../../../api/api-error.ts";
-import { controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
-import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
-import { podTemplateSpecSchema } from "../../../../api/kinds/pod-template.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { formatTime, timeValue } from "../../../../api/meta/time.ts";
-import { type BoardPin, pinnedBoards, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import { templateHash } from "../../../../api/rules/daemon-set/template-hash.ts";
-import { revisionResource, revisionsOf, type WorkloadRevision } from "../../../../api/rules/workload-revisions.ts";
-import { forbidden } from "../../../../api/validation/cause.ts";
-import { dnsSubdomain, labelValue } from "../../../../api/validation/names.ts";
+import { ApiError } from "#api/api-error.ts";
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { formatTime, timeValue } from "#api/meta/time.ts";
+import { type BoardPin, pinnedBoards, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { revisionResource, revisionsOf, type WorkloadRevision } from "#api/rules/workload-revisions.ts";
+import { forbidden } from "#api/validation/cause.ts";
+import { dnsSubdomain, labelValue } from "#api/validation/names.ts";
 import type {
   AdmissionContext,
   AdmissionRequest,
@@ -18,10 +18,10 @@ import type {
   ObjectAdmissionRequest,
   Submitted,
   ValidatingStep,
-} from "../../../../apiserver/admission/admission.ts";
-import { validateInstead } from "../../../../apiserver/admission/admit.ts";
-import { readCollection } from "../../../../apiserver/storage/object-store.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
+} from "#apiserver/admission/admission.ts";
+import { validateInstead } from "#apiserver/admission/admit.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import {
   describeMissingRevision,
   findRevisionByNumber,

@@ -1,6 +1,6 @@
 /** Decides which values a pin keeps. No I/O. */
-import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import type { Family } from "../../contract/values/family.ts";
 import {
   type FindValues,

@@ -1,24 +1,20 @@
 /** Pins through their commands, with a real voter, its controllers, and simulated boards. */
 import { afterEach, describe, expect, it } from "vitest";
-import { administrator } from "../../../../../test/support/apiserver/test-api.ts";
-import {
-  imageOf,
-  RolloutFleet,
-  web,
-} from "../../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { brambleCommand, connectionTo } from "../../../../../test/support/cli/bramble-command.ts";
-import { controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
-import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { type Pod, podResource, podSchema } from "../../../../api/kinds/pod.ts";
-import { isPodReady } from "../../../../api/kinds/pod-state.ts";
-import { secretResource } from "../../../../api/kinds/secret.ts";
-import { pinnedBoards, readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import { imagePinName } from "../../../../api/rules/images/pod-images.ts";
-import { imagePinResource } from "../../../images/contract/image-pin.ts";
-import { secretHolding } from "../../../theft/contract/holding.ts";
-import { theftRecord, toExposure } from "../../../theft/contract/theft-record.ts";
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource, podSchema } from "#api/kinds/pod.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { pinnedBoards, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { imagePinName } from "#api/rules/images/pod-images.ts";
+import { imagePinResource } from "#capabilities/images/contract/image-pin.ts";
+import { secretHolding } from "#capabilities/theft/contract/holding.ts";
+import { theftRecord, toExposure } from "#capabilities/theft/contract/theft-record.ts";
+import { administrator } from "#test/support/apiserver/test-api.ts";
+import { imageOf, RolloutFleet, web } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 
 let fleet: RolloutFleet;
 afterEach(() => fleet.small.stop());

@@ -1,18 +1,18 @@
 /** Keeps the values of pinned boards in stamped copies, whether or not their workload has stamped values. */
 import { z } from "zod";
-import { type ControllerRevision, controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
-import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodActive } from "../../../../api/kinds/pod-state.ts";
-import { defineJsonAnnotation } from "../../../../api/meta/json-annotation.ts";
-import { boardOfPod } from "../../../../api/rules/daemon-set/board-of-pod.ts";
-import { readBoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
-import { templateOf } from "../../../../api/rules/template-revision.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import type { BoardView } from "../../../../controllers/daemon-set/board-view.ts";
-import type { PodWriter } from "../../../../controllers/pod-writer.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { type ControllerRevision, controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { templateOf } from "#api/rules/template-revision.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { BoardView } from "#controllers/daemon-set/board-view.ts";
+import type { PodWriter } from "#controllers/pod-writer.ts";
+import { sameJson } from "#lib/same-json.ts";
 import {
   type FindTheft,
   pinStampAnnotation,

@@ -1,18 +1,14 @@
 import { afterEach, describe, expect, it } from "vitest";
-import {
-  imageOf,
-  RolloutFleet,
-  web,
-} from "../../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
-import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { replicaSetResource } from "../../../../api/kinds/apps/replica-set.ts";
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import type { AnyResource } from "../../../../api/resource.ts";
-import { containerOrderAnnotation } from "../../../../api/rules/container-order.ts";
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { imageOf, RolloutFleet, web } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { boardSteps } from "../../contract/board-steps.ts";
 import { rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { makeDaemonSet, makeNode, makePod, readyConditions } from "../../../../../test/support/client/objects.ts";
-import { templateHash } from "../../../../api/rules/daemon-set/template-hash.ts";
-import { planDaemonSet } from "../../../../controllers/daemon-set/plan.ts";
-import { podForBoard } from "../../../../controllers/daemon-set/pod-for-board.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { planDaemonSet } from "#controllers/daemon-set/plan.ts";
+import { podForBoard } from "#controllers/daemon-set/pod-for-board.ts";
+import { makeDaemonSet, makeNode, makePod, readyConditions } from "#test/support/client/objects.ts";
 import { resolvePolicy } from "../../contract/gradual-policy.ts";
 import { type RolloutPolicy, rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 import { readRolloutSettings } from "../../contract/stages/terms.ts";

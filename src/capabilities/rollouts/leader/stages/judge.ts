@@ -1,9 +1,9 @@
 /** Evaluates one workload's rollout from its last state, its pods and the elapsed time. Does no I/O. */
 
-import { isPodReady } from "../../../../api/kinds/pod-state.ts";
-import { changedValuesAnnotation } from "../../../../api/rules/changed-values.ts";
-import { findPinOfPod } from "../../../../api/rules/daemon-set/board-pins.ts";
-import { shortestWaitMs } from "../../../../controllers/earliest.ts";
+import { isPodReady } from "#api/kinds/pod-state.ts";
+import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
+import { findPinOfPod } from "#api/rules/daemon-set/board-pins.ts";
+import { shortestWaitMs } from "#controllers/earliest.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import { canTest, countRestarts, findNotReadyCause, type Member } from "../../contract/stages/member.ts";
 import { MemberTimes, type Moment, type Times } from "../../contract/stages/member-times.ts";

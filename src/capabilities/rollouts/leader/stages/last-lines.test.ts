@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { makePod } from "../../../../../test/support/client/objects.ts";
-import type { BoardStreams } from "../../../../protocol/board-stream.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import { makePod } from "#test/support/client/objects.ts";
 import { readLastLogLines } from "./last-lines.ts";
 
 /** A board that has kept the logs of these runs, the oldest first. A run is named `<container>-<number>`. */

@@ -1,9 +1,9 @@
 /** Reads the end of a failed container's log from its board, for the state and alerts of a rollout. */
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { buildLogEndRequest, readLogEnd } from "../../../../apiserver/streams/log/read-log-end.ts";
-import { queryBoard } from "../../../../apiserver/streams/read-answer.ts";
-import type { BoardStreams } from "../../../../protocol/board-stream.ts";
-import { type BoardRun, boardRunsSchema } from "../../../../protocol/log-runs.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { buildLogEndRequest, readLogEnd } from "#apiserver/streams/log/read-log-end.ts";
+import { queryBoard } from "#apiserver/streams/read-answer.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
+import { type BoardRun, boardRunsSchema } from "#protocol/log-runs.ts";
 import { wentBackReason } from "../../contract/trial.ts";
 
 const linesMax = 10;

@@ -1,10 +1,10 @@
 /** The boards on which a pod can run, and its restriction to those of a rollout's stage. */
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import type { PodSpec } from "../../../../api/kinds/pod-spec.ts";
-import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
-import type { LabelSelector } from "../../../../api/meta/label-selector.ts";
-import { matchesNodeSelectorAndAffinity } from "../../../../api/rules/scheduling/node-affinity.ts";
-import { isCordonedFor, toleratesTaints } from "../../../../api/rules/scheduling/taints.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { LabelSelector } from "#api/meta/label-selector.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import { isCordonedFor, toleratesTaints } from "#api/rules/scheduling/taints.ts";
 
 /** Adds the selector to every term of the node affinity, because a node needs to match only one term. */
 export function restrictToBoards(

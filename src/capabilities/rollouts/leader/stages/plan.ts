@@ -1,5 +1,5 @@
-import { shortestWaitMs } from "../../../../controllers/earliest.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { shortestWaitMs } from "#controllers/earliest.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { describeFailure, withChangedValues } from "../../contract/failure-text.ts";
 import type { RolloutFailure, RolloutStatus } from "../../contract/rollout-state.ts";
 import {

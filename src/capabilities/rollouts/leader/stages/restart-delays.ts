@@ -1,7 +1,7 @@
 /** Delays restarts for changed values while a rollout is paused or outside its switch hours. */
 
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
 import { rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 import type { RestartDelays } from "../values/restart/reconcile.ts";
 import type { RolloutReader } from "./rollout-reader.ts";

@@ -1,19 +1,19 @@
 /** Ties builds to revisions: notes the ImagePins of a good revision on it, and puts them back when it is to run again. */
-import { controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodActive } from "../../../../api/kinds/pod-state.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../../../api/resource.ts";
-import { imageOrigins } from "../../../../api/rules/images/image-name.ts";
-import { imagePinName, imageUsesOf, namespacePinName } from "../../../../api/rules/images/pod-images.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { type ImagePin, imagePinResource } from "../../../images/contract/image-pin.ts";
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { imageOrigins } from "#api/rules/images/image-name.ts";
+import { imagePinName, imageUsesOf, namespacePinName } from "#api/rules/images/pod-images.ts";
+import { type ImagePin, imagePinResource } from "#capabilities/images/contract/image-pin.ts";
 import {
   findPodStartedWithPin,
   indexByHolder,
   isPrefetchPin,
   withoutHolders,
-} from "../../../images/contract/image-pins.ts";
+} from "#capabilities/images/contract/image-pins.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
 import { type Build, buildsAnnotation, revisionBuilds } from "../../contract/revision-builds.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { WorkloadView } from "./workload.ts";

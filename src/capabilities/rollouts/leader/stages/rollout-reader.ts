@@ -1,13 +1,13 @@
 /** Reads a workload's rollout from the caches: its state, its settings, and the limits that follow from both. */
 
-import type { LabelSelector } from "../../../../api/meta/label-selector.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { hasStopOrder } from "../../../../api/rules/container-order.ts";
-import { controllerKey, type Watch, watch } from "../../../../client/define-controller.ts";
-import type { Informer } from "../../../../client/informer.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import type { LeaderContext } from "../../../../controllers/controller-extension.ts";
+import type { LabelSelector } from "#api/meta/label-selector.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
+import { controllerKey, type Watch, watch } from "#client/define-controller.ts";
+import type { Informer } from "#client/informer.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { LeaderContext } from "#controllers/controller-extension.ts";
 import { rolloutPolicyName } from "../../contract/annotations.ts";
 import { rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 import { type RolloutState, rolloutStateResource } from "../../contract/rollout-state.ts";

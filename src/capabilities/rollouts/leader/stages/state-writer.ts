@@ -1,12 +1,12 @@
 /** Writes a workload's RolloutState, and records events for its changes. */
 
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { controllerReference } from "../../../../controllers/pod-from-template.ts";
-import { canonicalJson } from "../../../../lib/canonical-json.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { controllerReference } from "#controllers/pod-from-template.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { describeFailure } from "../../contract/failure-text.ts";
 import type { LeftBehind } from "../../contract/left-behind.ts";
 import { type RolloutState, type RolloutStatus, rolloutStateResource } from "../../contract/rollout-state.ts";

@@ -1,20 +1,15 @@
 /** The changes to a workload and its revisions when a version is undone, or replaced before it is good. Pure. */
 
-import type { ObjectMeta } from "../../../../api/meta/object-meta.ts";
-import { changeCauseKey, failureAnnotation, fateAnnotation } from "../../../../api/rules/deployment/names.ts";
+import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import { changeCauseKey, failureAnnotation, fateAnnotation } from "#api/rules/deployment/names.ts";
 import {
   difference,
   emptyFieldSet,
   type FieldSet,
   intersection,
   union,
-} from "../../../../api-machinery/managed-fields/field-set.ts";
-import {
-  isSameManager,
-  type Manager,
-  readManagers,
-  writeManagers,
-} from "../../../../api-machinery/managed-fields/manager.ts";
+} from "#api-machinery/managed-fields/field-set.ts";
+import { isSameManager, type Manager, readManagers, writeManagers } from "#api-machinery/managed-fields/manager.ts";
 import { undoneAnnotation } from "../../contract/annotations.ts";
 import { describeFailure, findMainFailure } from "../../contract/failure-text.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";

@@ -1,16 +1,12 @@
 /** Rollouts in a fleet that is not all well, with a real API server and simulated boards. */
 import { afterEach, describe, expect, it } from "vitest";
-import {
-  imageOf,
-  RolloutFleet,
-  web,
-} from "../../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
-import { podResource, podSchema } from "../../../../api/kinds/pod.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { podResource, podSchema } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { imageOf, RolloutFleet, web } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { boardSteps } from "../../contract/board-steps.ts";
 import { linkReturnedWords, wentBackReason } from "../../contract/trial.ts";
 

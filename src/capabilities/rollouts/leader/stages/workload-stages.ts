@@ -1,9 +1,9 @@
 /** Takes a workload's version through the stages of its policy, up to the first that has not passed. Pure. */
 
-import type { Node } from "../../../../api/kinds/node.ts";
-import { isPodReady, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { shortDuration } from "../../../../api/printing.ts";
-import { formatBoardNames } from "../../../../lib/board-names.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { shortDuration } from "#api/printing.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import type { RolloutStage } from "../../contract/rollout-policy.ts";
 import type { RolloutStatus, StageStatus } from "../../contract/rollout-state.ts";
 import { canTest, findMemberFailure, type Member } from "../../contract/stages/member.ts";

@@ -1,11 +1,11 @@
 /** A common view of DaemonSets, Deployments and StatefulSets for rollouts. */
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import type { AnyResource } from "../../../../api/resource.ts";
-import type { BoardPins } from "../../../../api/rules/daemon-set/board-pins.ts";
-import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { BoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { stoppedLabel } from "#api/rules/stopped-workload.ts";
 import { needsRolloutState } from "../../contract/annotations.ts";
 import type { LeftBehind } from "../../contract/left-behind.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";

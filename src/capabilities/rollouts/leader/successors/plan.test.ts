@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { makeNode, makePod } from "../../../../../test/support/client/objects.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { podSchema } from "../../../../api/kinds/pod.ts";
-import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { makeNode, makePod } from "#test/support/client/objects.ts";
 import { explainNoBoard, explainNoRoom } from "./plan.ts";
 
 const board = (name: string, spec: object = {}) =>

@@ -1,20 +1,20 @@
 /** Decides whether an old pod must wait for its successor: for a board that takes it, or for its images. Pure. */
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { PodSpec } from "../../../../api/kinds/pod-spec.ts";
-import { isPodActive } from "../../../../api/kinds/pod-state.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { hashLabel } from "../../../../api/rules/daemon-set/template-hash.ts";
-import { imageUsesOf } from "../../../../api/rules/images/pod-images.ts";
-import { matchesNodeSelectorAndAffinity } from "../../../../api/rules/scheduling/node-affinity.ts";
-import { findShortages } from "../../../../api/rules/scheduling/shortages.ts";
-import { isCordonedFor, untoleratedTaints } from "../../../../api/rules/scheduling/taints.ts";
-import type { SuccessorWait } from "../../../../api/rules/successor-wait.ts";
-import { isVolumeReachable } from "../../../../api/rules/volumes/volume-board.ts";
-import type { Replacement } from "../../../../controllers/replacement.ts";
-import type { NextVersion } from "../../../images/contract/announced-version.ts";
-import { acceptsAnyArchitecture } from "../../../images/contract/architectures.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodSpec } from "#api/kinds/pod-spec.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
+import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { matchesNodeSelectorAndAffinity } from "#api/rules/scheduling/node-affinity.ts";
+import { findShortages } from "#api/rules/scheduling/shortages.ts";
+import { isCordonedFor, untoleratedTaints } from "#api/rules/scheduling/taints.ts";
+import type { SuccessorWait } from "#api/rules/successor-wait.ts";
+import { isVolumeReachable } from "#api/rules/volumes/volume-board.ts";
+import type { NextVersion } from "#capabilities/images/contract/announced-version.ts";
+import { acceptsAnyArchitecture } from "#capabilities/images/contract/architectures.ts";
+import type { Replacement } from "#controllers/replacement.ts";
 import { readNextVersionReadiness, supportsImagePrefetch } from "../../contract/next-version.ts";
 import { boardAcceptsPod, isTiedToBoard } from "../stages/on-boards.ts";
 

@@ -1,10 +1,10 @@
 /** Remembers the boards that have fetched a successor's images, so that the scheduler puts the successor there. */
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { rolloutKeyOf } from "../../../../api/rules/images/pod-images.ts";
-import type { Replacement } from "../../../../controllers/replacement.ts";
-import type { Clock } from "../../../../lib/clock.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
-import type { Score } from "../../../../scheduler/candidate.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { rolloutKeyOf } from "#api/rules/images/pod-images.ts";
+import type { Replacement } from "#controllers/replacement.ts";
+import type { Clock } from "#lib/clock.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { Score } from "#scheduler/candidate.ts";
 
 /** How long after the old pod's grace period its place is reserved. */
 const reservedMs = 120_000;

@@ -1,24 +1,24 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { z } from "zod";
+import { timeZoneAnnotation } from "#api/board-labels.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { resourceQuotaResource } from "#api/kinds/resource-quota.ts";
+import { imagePinName } from "#api/rules/images/pod-images.ts";
+import { findSuccessorWait } from "#api/rules/successor-wait.ts";
+import { announcedPodPlaceholder, announcedVersion } from "#capabilities/images/contract/announced-version.ts";
+import { acceptsAnyArchitecture, anyArchitectureAnnotation } from "#capabilities/images/contract/architectures.ts";
+import { imagePinResource } from "#capabilities/images/contract/image-pin.ts";
+import { isPinValid } from "#capabilities/images/contract/image-pins.ts";
+import { successorRecheckMs } from "#controllers/successors.ts";
 import {
   imageOf,
   type kinds,
   RolloutFleet,
   web,
-} from "../../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { timeZoneAnnotation } from "../../../../api/board-labels.ts";
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { namespaceResource } from "../../../../api/kinds/namespace.ts";
-import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { resourceQuotaResource } from "../../../../api/kinds/resource-quota.ts";
-import { imagePinName } from "../../../../api/rules/images/pod-images.ts";
-import { findSuccessorWait } from "../../../../api/rules/successor-wait.ts";
-import { successorRecheckMs } from "../../../../controllers/successors.ts";
-import { announcedPodPlaceholder, announcedVersion } from "../../../images/contract/announced-version.ts";
-import { acceptsAnyArchitecture, anyArchitectureAnnotation } from "../../../images/contract/architectures.ts";
-import { imagePinResource } from "../../../images/contract/image-pin.ts";
-import { isPinValid } from "../../../images/contract/image-pins.ts";
+} from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { buildReadinessCondition, type Readiness } from "../../contract/next-version.ts";
 
 let fleet: RolloutFleet;

@@ -1,35 +1,32 @@
 /** Checks all that can be known about a pod's successor before the pod ends (`docs/design/rollouts.md`). */
 
-import { ApiError } from "../../../../api/api-error.ts";
-import type { DaemonSet } from "../../../../api/kinds/apps/daemon-set.ts";
-import type { Deployment } from "../../../../api/kinds/apps/deployment.ts";
-import type { StatefulSet } from "../../../../api/kinds/apps/stateful-set.ts";
-import { isNodeReady, type Node, nodeResource } from "../../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { claimsOfPod, listPerBoardClaims } from "../../../../api/pod-claims.ts";
-import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
-import { decidePlacement } from "../../../../api/rules/daemon-set/placement.ts";
-import { templateHash } from "../../../../api/rules/daemon-set/template-hash.ts";
-import { replacedPodParameter, type SuccessorWait } from "../../../../api/rules/successor-wait.ts";
-import { explainUnknownFolders, hasFormerFolders } from "../../../../api/rules/volumes/former-folders.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import type { ApiClient } from "../../../../client/api-client.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import type { Informer } from "../../../../client/informer.ts";
-import { isAlreadyExists } from "../../../../client/refusal.ts";
-import { templateVersion } from "../../../../controllers/deployment/template-text.ts";
-import { indexByNodeName } from "../../../../controllers/indexes.ts";
-import { PodWriter } from "../../../../controllers/pod-writer.ts";
-import { type Replacement, waitsForSuccessor } from "../../../../controllers/replacement.ts";
-import type { SuccessorChecks, SuccessorWaits } from "../../../../controllers/successors.ts";
-import { announcedVersion, nextVersionOrder } from "../../../images/contract/announced-version.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
+import { claimsOfPod, listPerBoardClaims } from "#api/pod-claims.ts";
+import { nextVersionAnnotation } from "#api/pod-references.ts";
+import { decidePlacement } from "#api/rules/daemon-set/placement.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { replacedPodParameter, type SuccessorWait } from "#api/rules/successor-wait.ts";
+import { explainUnknownFolders, hasFormerFolders } from "#api/rules/volumes/former-folders.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { announcedVersion, nextVersionOrder } from "#capabilities/images/contract/announced-version.ts";
+import type { ApiClient } from "#client/api-client.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import type { Informer } from "#client/informer.ts";
+import { isAlreadyExists } from "#client/refusal.ts";
+import { templateVersion } from "#controllers/deployment/template-text.ts";
+import { indexByNodeName } from "#controllers/indexes.ts";
+import { PodWriter } from "#controllers/pod-writer.ts";
+import { type Replacement, waitsForSuccessor } from "#controllers/replacement.ts";
+import type { SuccessorChecks, SuccessorWaits } from "#controllers/successors.ts";
 import { podStampAnnotation, resolvePodStamp, valuesRecord } from "../../contract/values/stamped-copies.ts";
 import type { RolloutReader } from "../stages/rollout-reader.ts";
 import { FleetValues } from "../values/fleet-values.ts";

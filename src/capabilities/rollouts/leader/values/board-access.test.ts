@@ -1,6 +1,6 @@
 /** A board must not get another board's values: neither by labelling its own Node in a report, nor by asking the API. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { SmallFleet } from "../../../../../test/support/boards/small-fleet.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 
 const node = "/api/v1/nodes/b1";
 const home = "/api/v1/namespaces/default";

@@ -1,5 +1,5 @@
 /** Keeps boards from reading the values of other boards through the API. */
-import type { HiddenFromBoard } from "../../../../apiserver/authorization/node/board-objects.ts";
+import type { HiddenFromBoard } from "#apiserver/authorization/node/board-objects.ts";
 import { isCopyName } from "../../contract/values/stamped-copies.ts";
 import { selectsBoard, variantBaseName } from "../../contract/values/variant.ts";
 

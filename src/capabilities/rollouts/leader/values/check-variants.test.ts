@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { TestHttps } from "../../../../../test/support/apiserver/test-https.ts";
+import { TestHttps } from "#test/support/apiserver/test-https.ts";
 
 const server = await TestHttps.open();
 const { fleet } = server;

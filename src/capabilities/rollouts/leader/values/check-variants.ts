@@ -1,22 +1,17 @@
 /** Admission checks for variants. Writing one requires rights on the ConfigMap or Secret that it overrides. */
 
-import { ApiError } from "../../../../api/api-error.ts";
-import { isConfigMap, isSecret } from "../../../../api/kinds/kind-guards.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
-import { type Cause, forbidden, invalid } from "../../../../api/validation/cause.ts";
-import { dnsSubdomain } from "../../../../api/validation/names.ts";
-import type {
-  AdmissionContext,
-  MutatingStep,
-  Submitted,
-  ValidatingStep,
-} from "../../../../apiserver/admission/admission.ts";
-import { hasRight } from "../../../../apiserver/admission/has-right.ts";
-import { objectKey } from "../../../../apiserver/storage/object-key.ts";
-import { readCollection } from "../../../../apiserver/storage/object-store.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isConfigMap, isSecret } from "#api/kinds/kind-guards.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { variantOfLabel } from "#api/rules/variant-label.ts";
+import { type Cause, forbidden, invalid } from "#api/validation/cause.ts";
+import { dnsSubdomain } from "#api/validation/names.ts";
+import type { AdmissionContext, MutatingStep, Submitted, ValidatingStep } from "#apiserver/admission/admission.ts";
+import { hasRight } from "#apiserver/admission/has-right.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
+import { readCollection } from "#apiserver/storage/object-store.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { findFaultsOfVariant } from "../../contract/values/family.ts";
 import {
   nodesAnnotation,

@@ -1,12 +1,12 @@
 /** Resolves cached ConfigMaps and Secrets for each board. The cost per board does not grow with the fleet. */
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { secretResource } from "../../../../api/kinds/secret.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { oldAndNewObjects } from "../../../../client/define-controller.ts";
-import type { SharedInformers } from "../../../../client/shared-informers.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { oldAndNewObjects } from "#client/define-controller.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 import type { Family } from "../../contract/values/family.ts";
 import { type Resolved, resolveValues } from "../../contract/values/resolve.ts";
 import {

@@ -1,9 +1,9 @@
 /** Reads one Secret with a board's variants applied, for code that has no informers. */
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { type Secret, secretResource } from "../../../../api/kinds/secret.ts";
-import { variantOfLabel } from "../../../../api/rules/variant-label.ts";
-import { labelValue } from "../../../../api/validation/names.ts";
-import type { ApiClient } from "../../../../client/api-client.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Secret, secretResource } from "#api/kinds/secret.ts";
+import { variantOfLabel } from "#api/rules/variant-label.ts";
+import { labelValue } from "#api/validation/names.ts";
+import type { ApiClient } from "#client/api-client.ts";
 import { resolvedDataFields, resolveValues } from "../../contract/values/resolve.ts";
 import { toBoard } from "../../contract/values/variant.ts";
 

@@ -1,9 +1,9 @@
 /** Merges a board's variants into the ConfigMaps and Secrets sent to it. Values for other boards are never sent. */
 
-import { timeZoneAnnotation } from "../../../../api/board-labels.ts";
-import type { SliceExtension } from "../../../../boards/slice-extension.ts";
-import { contentVersion } from "../../../../lib/content-version.ts";
-import type { SliceObject } from "../../../../protocol/board-link.ts";
+import { timeZoneAnnotation } from "#api/board-labels.ts";
+import type { SliceExtension } from "#boards/slice-extension.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { nextVersionCondition } from "../../contract/next-version.ts";
 import { type Resolved, resolvedDataFields, resolveValues } from "../../contract/values/resolve.ts";
 import { isCopyName, readCopiedFamily, withStampedReferences } from "../../contract/values/stamped-copies.ts";

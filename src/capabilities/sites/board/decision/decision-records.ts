@@ -1,6 +1,6 @@
 /** A board's durable record of its decisions. A decision takes effect only once it is on the disk. */
 import { z } from "zod";
-import { jsonAs } from "../../../../lib/parse-json.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import type { StandbySpec } from "../../contract/standby.ts";
 import type { RecordFile } from "./ports.ts";
 

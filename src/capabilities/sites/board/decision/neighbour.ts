@@ -1,6 +1,6 @@
 /** This board's first-hand observations of one other board. No board passes on what a third one has said. */
-import type { Clock } from "../../../../lib/clock.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import type { Clock } from "#lib/clock.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { Entry, Question, Reply } from "./messages.ts";
 import type { SiteNetwork } from "./ports.ts";
 import { firstSilenceMs, hungSilenceMs, presentMs, probeAfterMs, silenceMs } from "./timing.ts";

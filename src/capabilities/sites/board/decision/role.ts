@@ -1,5 +1,5 @@
 /** The interface of a board's role in one order, and the terms that the roles share. */
-import type { Clock } from "../../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { StandbySpec } from "../../contract/standby.ts";
 import type { StandbyReportEntry } from "../../contract/standby-report.ts";
 import { type DecisionRecords, haveSameRoles } from "./decision-records.ts";

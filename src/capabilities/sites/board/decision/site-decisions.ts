@@ -2,9 +2,9 @@
  * Decides, with the other boards of the site and without a voter, which board runs each pod that has a standby. It has
  * no I/O of its own. docs/design/sites.md explains the rules.
  */
-import type { Clock } from "../../../../lib/clock.ts";
-import type { Random } from "../../../../lib/random.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Random } from "#lib/random.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { StandbySpec } from "../../contract/standby.ts";
 import { DecisionRecords, haveSameRoles } from "./decision-records.ts";
 import { HolderRole } from "./holder-role.ts";

@@ -1,5 +1,5 @@
 /** The rules of the standby: when it asks for votes, and when it takes the pod over. A takeover is final. */
-import { formatTime } from "../../../../api/meta/time.ts";
+import { formatTime } from "#api/meta/time.ts";
 import type { StandbySpec } from "../../contract/standby.ts";
 import type { StandbyReportEntry } from "../../contract/standby-report.ts";
 import type { State } from "./messages.ts";

@@ -1,9 +1,9 @@
 /** Refuses a Node whose time for the site's alert cannot be read. */
-import { ApiError } from "../../../../api/api-error.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { invalid } from "../../../../api/validation/cause.ts";
-import { forKind } from "../../../../apiserver/admission/admission.ts";
-import type { ApiPlugin } from "../../../../apiserver/api-plugin.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { invalid } from "#api/validation/cause.ts";
+import { forKind } from "#apiserver/admission/admission.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
 import { alertDelayAnnotation, readAlertDelayMs } from "../../contract/alert-delay.ts";
 
 const isNode = (object: ApiObject): object is ApiObject => object.apiVersion === "v1" && object.kind === "Node";

@@ -1,13 +1,13 @@
 /** Keeps the pods that could run nowhere else on boards that are offline but may well be running. */
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { unreachableTaint } from "../../../../api/rules/scheduling/board-taints.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import type { ControllerExtension } from "../../../../controllers/controller-extension.ts";
-import { isOutOfService } from "../../../../controllers/pod-gc/plan.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import type { SchedulerExtension, SchedulerPlugin } from "../../../../scheduler/scheduler-plugin.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { unreachableTaint } from "#api/rules/scheduling/board-taints.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import type { ControllerExtension } from "#controllers/controller-extension.ts";
+import { isOutOfService } from "#controllers/pod-gc/plan.ts";
+import { epochMs } from "#lib/dates.ts";
+import type { SchedulerExtension, SchedulerPlugin } from "#scheduler/scheduler-plugin.ts";
 import { isConnected } from "../../contract/observers.ts";
 import { describeAbsence } from "./describe-absence.ts";
 import { type Absence, planSites, type SitesPlan } from "./plan.ts";

@@ -1,6 +1,23 @@
 /** The verdicts and problems while a site is away, from an API server in this process. The voter is b1, at home. */
 import { expect, it, onTestFinished } from "vitest";
-import { administrator, TestApi } from "../../../../../test/support/apiserver/test-api.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { backupScheduleResource } from "#capabilities/backups/contract/backup-schedule.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { telemetryExtensions } from "#daemon/lists/telemetry.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { encodeOverview, overviewSchema } from "#protocol/telemetry/overview.ts";
+import { verdictText } from "#protocol/telemetry/verdict.ts";
+import { Telemetry } from "#telemetry/telemetry.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import {
   makeClaim,
   makeDeployment,
@@ -8,24 +25,7 @@ import {
   makePod,
   makeVolume,
   readyConditions,
-} from "../../../../../test/support/client/objects.ts";
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { runtimeTimeZone } from "../../../../api/rules/cron-job/time-zone.ts";
-import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
-import { ApiClient } from "../../../../client/api-client.ts";
-import { SharedInformers } from "../../../../client/shared-informers.ts";
-import { telemetryExtensions } from "../../../../daemon/lists/telemetry.ts";
-import { silentLogger } from "../../../../lib/logger.ts";
-import { seededRandom } from "../../../../lib/random.ts";
-import { encodeOverview, overviewSchema } from "../../../../protocol/telemetry/overview.ts";
-import { verdictText } from "../../../../protocol/telemetry/verdict.ts";
-import { Telemetry } from "../../../../telemetry/telemetry.ts";
-import { backupScheduleResource } from "../../../backups/contract/backup-schedule.ts";
+} from "#test/support/client/objects.ts";
 import { observerReport } from "../../contract/observers.ts";
 import { standbyResource, unknownReason } from "../../contract/standby.ts";
 

@@ -1,9 +1,9 @@
 /** Adds sites to the telemetry: the verdict Unknown, one problem for a site that is away, and `bramble sites`. */
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { formatTime, parseTime } from "../../../../api/meta/time.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
-import type { FleetView } from "../../../../telemetry/topics/fleet-view.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
+import type { FleetView } from "#telemetry/topics/fleet-view.ts";
 import { standbyResource } from "../../contract/standby.ts";
 import { describeAbsence } from "./describe-absence.ts";
 import { planSites } from "./plan.ts";

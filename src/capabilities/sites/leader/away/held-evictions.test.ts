@@ -1,11 +1,11 @@
 /** Which pods stay on a site that is away, with a real leader at home (b1) in virtual time. */
 import { afterEach, expect, it } from "vitest";
-import { SmallFleet } from "../../../../../test/support/boards/small-fleet.ts";
-import { replicaSetResource } from "../../../../api/kinds/apps/replica-set.ts";
-import { eventResource } from "../../../../api/kinds/event.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { isPodReady, isTerminating } from "../../../../api/kinds/pod-state.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 import { isConnected, observerReport, readLostTime } from "../../contract/observers.ts";
 
 let fleet: SmallFleet;

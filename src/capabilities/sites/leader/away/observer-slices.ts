@@ -1,12 +1,12 @@
 /** Asks the observers of each site, through their slices, about the boards of that site that are lost. */
 
-import { groupIntoSites } from "../../../../api/board-sites.ts";
-import { type Node, nodeResource } from "../../../../api/kinds/node.ts";
-import type { SliceExtension } from "../../../../boards/slice-extension.ts";
-import { oldAndNewObjects } from "../../../../client/define-controller.ts";
-import { contentVersion } from "../../../../lib/content-version.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
-import type { SliceObject } from "../../../../protocol/board-link.ts";
+import { groupIntoSites } from "#api/board-sites.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import type { SliceExtension } from "#boards/slice-extension.ts";
+import { oldAndNewObjects } from "#client/define-controller.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { sameJson } from "#lib/same-json.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { chooseObservers, lostBoardKind, observerReportAnnotation, readLostTime } from "../../contract/observers.ts";
 
 export const observerSlices: SliceExtension = ({ informers, touch }) => {

@@ -1,8 +1,8 @@
 /** Decides which sites are away, and which offline boards may therefore still run their pods. Pure. */
 
-import { groupIntoSites, type Site } from "../../../../api/board-sites.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import { parseTime } from "../../../../api/meta/time.ts";
+import { groupIntoSites, type Site } from "#api/board-sites.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { parseTime } from "#api/meta/time.ts";
 import { chooseObservers, listSightings, readLostTime } from "../../contract/observers.ts";
 
 export interface SitesView {

@@ -1,20 +1,20 @@
 /** Finds out whether an evicted pod would be replaced on another board. */
-import { replicaSetResource } from "../../../../api/kinds/apps/replica-set.ts";
-import { jobResource } from "../../../../api/kinds/batch/job.ts";
-import { namespaceResource } from "../../../../api/kinds/namespace.ts";
-import { type Node, nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { indexByClaimKey, indexByNodeName } from "../../../../controllers/indexes.ts";
-import type { Candidate, Placement } from "../../../../scheduler/candidate.ts";
-import { planPlacement } from "../../../../scheduler/plan.ts";
-import { planPreemption } from "../../../../scheduler/preemption.ts";
-import type { SchedulerPlugin } from "../../../../scheduler/scheduler-plugin.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { indexByClaimKey, indexByNodeName } from "#controllers/indexes.ts";
+import type { Candidate, Placement } from "#scheduler/candidate.ts";
+import { planPlacement } from "#scheduler/plan.ts";
+import { planPreemption } from "#scheduler/preemption.ts";
+import type { SchedulerPlugin } from "#scheduler/scheduler-plugin.ts";
 
 /** How long room is set aside for the replacement of an evicted pod. By then the scheduler has bound it. */
 const reservedMs = 10_000;

@@ -1,13 +1,13 @@
 /** Describes each site: its boards, and what it could do without its uplink. Pure. */
 
-import type { Site } from "../../../../api/board-sites.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import type { SiteApplication, SiteOverview } from "../../../../protocol/telemetry/site-overview.ts";
-import type { FleetView } from "../../../../telemetry/topics/fleet-view.ts";
-import { type Application, isOwnApplication } from "../../../../telemetry/verdicts/application.ts";
+import type { Site } from "#api/board-sites.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { SiteApplication, SiteOverview } from "#protocol/telemetry/site-overview.ts";
+import type { FleetView } from "#telemetry/topics/fleet-view.ts";
+import { type Application, isOwnApplication } from "#telemetry/verdicts/application.ts";
 import { findSiteAlertDelayMs } from "../../contract/alert-delay.ts";
 import { type Standby, unknownReason } from "../../contract/standby.ts";
 import type { SitesPlan } from "./plan.ts";

@@ -1,9 +1,9 @@
 /** Replaces the problems that the absence of a site causes by one problem for the site. Pure. */
-import { formatTime, parseTime } from "../../../../api/meta/time.ts";
-import { formatBoardNames } from "../../../../lib/board-names.ts";
-import { offlineTroubleId } from "../../../../telemetry/attention/plan.ts";
-import type { Findings, Trouble } from "../../../../telemetry/attention/trouble.ts";
-import type { Application } from "../../../../telemetry/verdicts/application.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { offlineTroubleId } from "#telemetry/attention/plan.ts";
+import type { Findings, Trouble } from "#telemetry/attention/trouble.ts";
+import type { Application } from "#telemetry/verdicts/application.ts";
 import { findSiteAlertDelayMs } from "../../contract/alert-delay.ts";
 import type { Absence, SitesPlan } from "./plan.ts";
 

@@ -1,9 +1,9 @@
 /** A site is cut off, its standby takes over, and the site returns: with the real API and controllers. */
 import { afterEach, describe, expect, it } from "vitest";
-import { StandbyFleet, web } from "../../../../../test/support/capabilities/sites/leader/standbys/standby-fleet.ts";
-import { eventResource } from "../../../../api/kinds/event.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { StandbyFleet, web } from "#test/support/capabilities/sites/leader/standbys/standby-fleet.ts";
 
 const barn = ["b1", "b2", "b3"];
 let fleet: StandbyFleet;

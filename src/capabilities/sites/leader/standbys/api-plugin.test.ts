@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { converted } from "../../../../../test/support/capabilities/compose/contract/converted.ts";
-import { startTwoNamespaces, type TwoNamespaces } from "../../../../../test/support/two-namespaces.ts";
-import { accountTransport } from "../../../../apiserver/authorization/account-transport.ts";
+import { accountTransport } from "#apiserver/authorization/account-transport.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
+import { startTwoNamespaces, type TwoNamespaces } from "#test/support/two-namespaces.ts";
 import { standbyAnnotation } from "../../contract/standby-annotation.ts";
 
 let namespaces: TwoNamespaces;

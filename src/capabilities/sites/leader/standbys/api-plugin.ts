@@ -1,20 +1,20 @@
 /** Checks the annotation that asks for standbys, and lets only the fleet write orders. */
-import { ApiError } from "../../../../api/api-error.ts";
-import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { replicaSetResource } from "../../../../api/kinds/apps/replica-set.ts";
-import { statefulSetResource } from "../../../../api/kinds/apps/stateful-set.ts";
-import { cronJobResource } from "../../../../api/kinds/batch/cron-job.ts";
-import { jobResource } from "../../../../api/kinds/batch/job.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { replicationControllerResource } from "../../../../api/kinds/replication-controller.ts";
-import type { AnnotatedObject } from "../../../../api/meta/json-annotation.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { type Cause, forbidden, invalid } from "../../../../api/validation/cause.ts";
-import type { ValidatingStep } from "../../../../apiserver/admission/admission.ts";
-import type { ApiPlugin } from "../../../../apiserver/api-plugin.ts";
-import { clusterRole, readVerbs, rule } from "../../../../apiserver/authorization/bootstrap/rules.ts";
+import { ApiError } from "#api/api-error.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { replicationControllerResource } from "#api/kinds/replication-controller.ts";
+import type { AnnotatedObject } from "#api/meta/json-annotation.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { type Cause, forbidden, invalid } from "#api/validation/cause.ts";
+import type { ValidatingStep } from "#apiserver/admission/admission.ts";
+import type { ApiPlugin } from "#apiserver/api-plugin.ts";
+import { clusterRole, readVerbs, rule } from "#apiserver/authorization/bootstrap/rules.ts";
 import { standbyResource } from "../../contract/standby.ts";
 import { readStandbyCount, standbyAnnotation, wantsStandby } from "../../contract/standby-annotation.ts";
 

@@ -1,15 +1,15 @@
 /** Chooses the standby of a pod among the boards of its site by the scheduler's rules, or explains why none fits. Pure. */
 
-import { firstReleases, lacksFeature } from "../../../../api/declared-features.ts";
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { formatBoardNames } from "../../../../lib/board-names.ts";
-import type { Filter, Placement } from "../../../../scheduler/candidate.ts";
-import { fitsOnBoard, planPlacement } from "../../../../scheduler/plan.ts";
-import { countCopiesOn, findClaimsProblem } from "../../../volumes/contract/standby-claim-rules.ts";
-import type { BoardClaim } from "../../../volumes/contract/standby-claims.ts";
+import { firstReleases, lacksFeature } from "#api/declared-features.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { countCopiesOn, findClaimsProblem } from "#capabilities/volumes/contract/standby-claim-rules.ts";
+import type { BoardClaim } from "#capabilities/volumes/contract/standby-claims.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import type { Filter, Placement } from "#scheduler/candidate.ts";
+import { fitsOnBoard, planPlacement } from "#scheduler/plan.ts";
 
 /** The reason of a problem that an offline board causes. That board has its own alert. */
 export const offlineReason = "BoardOffline";

@@ -1,13 +1,13 @@
 /** Keeps the conditions about standbys in the status of Deployments or StatefulSets. */
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import type { Resource } from "../../../../api/resource.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { StatusWriter } from "../../../../controllers/status-writer.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
+import { formatTime } from "#api/meta/time.ts";
+import type { Resource } from "#api/resource.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
 import { standbyResource } from "../../contract/standby.ts";
 import { wantsStandby } from "../../contract/standby-annotation.ts";
 import type { HeldPods } from "./held-pods.ts";

@@ -1,7 +1,7 @@
 /** Finds the pods for which a board is the standby. */
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import type { SharedInformers } from "../../../../client/shared-informers.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { objectKey } from "#client/object-cache.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
 import { type Standby, standbyResource } from "../../contract/standby.ts";
 
 const byStandby = ({ spec }: Standby): readonly string[] => (spec.standby === undefined ? [] : [spec.standby]);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { type Node, nodeSchema } from "../../../../api/kinds/node.ts";
-import { persistentVolumeSchema } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimSchema } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { podSchema } from "../../../../api/kinds/pod.ts";
+import { type Node, nodeSchema } from "#api/kinds/node.ts";
+import { persistentVolumeSchema } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimSchema } from "#api/kinds/persistent-volume-claim.ts";
+import { podSchema } from "#api/kinds/pod.ts";
 import type { StandbySpec } from "../../contract/standby.ts";
 import { standbyReport } from "../../contract/standby-report.ts";
 import { type ChoiceFacts, chooseStandby, type Problem } from "./choose-standby.ts";

@@ -2,11 +2,11 @@
  * Plans the next write for the standby of one pod. Each step is a single write, and the plan follows from stored
  * objects, so a new leader can continue after any of them. Pure.
  */
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isTerminating } from "../../../../api/kinds/pod-state.ts";
-import { formatTime, parseTime } from "../../../../api/meta/time.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
+import { formatTime, parseTime } from "#api/meta/time.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { Standby, StandbySpec, StandbyStatus } from "../../contract/standby.ts";
 import { type Choice, canHaveRole, noFitReason, type Problem } from "./choose-standby.ts";
 import { describeOfflineHolder, findMajorityProblem, findReadinessProblem, isOnline } from "./readiness.ts";

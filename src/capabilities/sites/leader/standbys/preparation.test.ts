@@ -1,14 +1,14 @@
 /** Choosing and preparing standbys, with the real API, controllers and slices. */
 import { afterEach, expect, it } from "vitest";
-import { StandbyFleet, web } from "../../../../../test/support/capabilities/sites/leader/standbys/standby-fleet.ts";
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { secretResource } from "../../../../api/kinds/secret.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../../api/resource.ts";
-import { standbyHoldings } from "../../../theft/contract/holdings/standby-holdings.ts";
-import { lostBoardNoteName, readLostBoardNote } from "../../../theft/contract/lost-board-note.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { standbyHoldings } from "#capabilities/theft/contract/holdings/standby-holdings.ts";
+import { lostBoardNoteName, readLostBoardNote } from "#capabilities/theft/contract/lost-board-note.ts";
+import { StandbyFleet, web } from "#test/support/capabilities/sites/leader/standbys/standby-fleet.ts";
 import { standbyAnnotation } from "../../contract/standby-annotation.ts";
 
 let fleet: StandbyFleet;

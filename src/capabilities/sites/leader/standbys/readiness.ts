@@ -1,7 +1,7 @@
 /** Judges whether the standby of an order could take over now. Pure. */
-import { isNodeReady } from "../../../../api/kinds/node.ts";
-import { formatBoardNames } from "../../../../lib/board-names.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { isNodeReady } from "#api/kinds/node.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { type StandbySpec, unknownReason } from "../../contract/standby.ts";
 import { offlineReason, type Problem } from "./choose-standby.ts";
 import { canTakeOver, type FindNode, type Tally } from "./tally-reports.ts";

@@ -1,10 +1,10 @@
 /** Keeps the resources, devices and host ports that standbys need free of other pods. */
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import type { Candidate, Filter, Placement } from "../../../../scheduler/candidate.ts";
-import { hostPortsFree } from "../../../../scheduler/filters/host-ports-free.ts";
-import { resourcesFit } from "../../../../scheduler/filters/resources-fit.ts";
-import { priorityOf } from "../../../../scheduler/preemption.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { Candidate, Filter, Placement } from "#scheduler/candidate.ts";
+import { hostPortsFree } from "#scheduler/filters/host-ports-free.ts";
+import { resourcesFit } from "#scheduler/filters/resources-fit.ts";
+import { priorityOf } from "#scheduler/preemption.ts";
 import type { HeldPods } from "./held-pods.ts";
 import type { Workloads } from "./workloads.ts";
 

@@ -1,11 +1,11 @@
 /** Sends each order to the boards of its site, and the pod with all that it refers to only to its standby. */
-import { namespaceResource } from "../../../../api/kinds/namespace.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { namespaceForBoard } from "../../../../boards/slice/reductions.ts";
-import type { SliceExtension } from "../../../../boards/slice-extension.ts";
-import { oldAndNewObjects } from "../../../../client/define-controller.ts";
-import { contentVersion } from "../../../../lib/content-version.ts";
-import type { SliceObject } from "../../../../protocol/board-link.ts";
+import { namespaceResource } from "#api/kinds/namespace.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { namespaceForBoard } from "#boards/slice/reductions.ts";
+import type { SliceExtension } from "#boards/slice-extension.ts";
+import { oldAndNewObjects } from "#client/define-controller.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import type { SliceObject } from "#protocol/board-link.ts";
 import { type Standby, standbyResource } from "../../contract/standby.ts";
 import type { StandbyOrder } from "../../contract/standby-order.ts";
 import { standbyReportAnnotation } from "../../contract/standby-report.ts";

@@ -1,9 +1,9 @@
 /** The leader's work for standbys (`docs/design/sites.md`). */
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../../../api/kinds/apps/stateful-set.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import type { ControllerExtension } from "../../../../controllers/controller-extension.ts";
-import type { SchedulerExtension, SchedulerPlugin } from "../../../../scheduler/scheduler-plugin.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { ControllerExtension } from "#controllers/controller-extension.ts";
+import type { SchedulerExtension, SchedulerPlugin } from "#scheduler/scheduler-plugin.ts";
 import { standbyResource } from "../../contract/standby.ts";
 import { createFactCollector } from "./choice-facts.ts";
 import { conditionController } from "./condition-controller.ts";

@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from "vitest";
-import { StandbyFleet } from "../../../../../test/support/capabilities/sites/leader/standbys/standby-fleet.ts";
-import { SharedInformers } from "../../../../client/shared-informers.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import type { TroubleView } from "../../../../telemetry/attention/plan.ts";
-import { Findings } from "../../../../telemetry/attention/trouble.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { epochMs } from "#lib/dates.ts";
+import type { TroubleView } from "#telemetry/attention/plan.ts";
+import { Findings } from "#telemetry/attention/trouble.ts";
+import { StandbyFleet } from "#test/support/capabilities/sites/leader/standbys/standby-fleet.ts";
 import { standbysTelemetry } from "./standbys-telemetry.ts";
 
 it("a workload that lacks a standby for five minutes needs attention, unless a board is offline", async () => {

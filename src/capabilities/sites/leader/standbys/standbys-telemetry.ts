@@ -1,10 +1,10 @@
 /** Reports workloads that ask for standbys and have a pod without one. */
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../../../api/kinds/apps/stateful-set.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { parseTime } from "../../../../api/meta/time.ts";
-import type { Findings } from "../../../../telemetry/attention/trouble.ts";
-import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { Findings } from "#telemetry/attention/trouble.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
 import { offlineReason } from "./choose-standby.ts";
 import { standbyReadyCondition } from "./workload-conditions.ts";
 import type { Workload } from "./workloads.ts";

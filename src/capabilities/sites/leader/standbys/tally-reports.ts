@@ -1,6 +1,6 @@
 /** Reads the deciders' reports on one order, and counts them so that one false report moves no pod. Pure. */
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import { memoize } from "../../../../lib/memoize.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import { memoize } from "#lib/memoize.ts";
 import type { StandbySpec } from "../../contract/standby.ts";
 import { type StandbyReportEntry, standbyReport } from "../../contract/standby-report.ts";
 import { canHaveRole } from "./choose-standby.ts";

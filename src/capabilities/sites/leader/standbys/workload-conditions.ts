@@ -1,5 +1,5 @@
 /** Summarizes the Standbys of a workload's pods in the workload's conditions. Pure. */
-import { type ConditionStatus, findCondition, withCondition } from "../../../../api/meta/condition.ts";
+import { type ConditionStatus, findCondition, withCondition } from "#api/meta/condition.ts";
 import { type Standby, type Takeover, unknownReason } from "../../contract/standby.ts";
 
 /** True while every pod of the workload has a standby that could take over. */

@@ -1,14 +1,14 @@
 /** Finds the Deployment or StatefulSet of a pod, and the pods of such a workload, in the leader's caches. */
-import { type Deployment, deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
-import { replicaSetResource } from "../../../../api/kinds/apps/replica-set.ts";
-import { type StatefulSet, statefulSetResource } from "../../../../api/kinds/apps/stateful-set.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { controllerKey } from "../../../../client/define-controller.ts";
-import type { Informer } from "../../../../client/informer.ts";
-import type { SharedInformers } from "../../../../client/shared-informers.ts";
-import { indexByControllerUid } from "../../../../controllers/indexes.ts";
+import { type Deployment, deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { type StatefulSet, statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { controllerKey } from "#client/define-controller.ts";
+import type { Informer } from "#client/informer.ts";
+import type { SharedInformers } from "#client/shared-informers.ts";
+import { indexByControllerUid } from "#controllers/indexes.ts";
 import { wantsStandby } from "../../contract/standby-annotation.ts";
 
 export type Workload = Deployment | StatefulSet;

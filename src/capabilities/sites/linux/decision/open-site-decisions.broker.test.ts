@@ -3,12 +3,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { partContext } from "../../../../../test/support/lib/part-context.ts";
-import { address, TestFleet } from "../../../../../test/support/platform/mqtt/test-fleet.ts";
-import type { Clock } from "../../../../lib/clock.ts";
-import { seededRandom } from "../../../../lib/random.ts";
-import type { SharedContext } from "../../../../platform/board/board-part.ts";
-import { systemClock } from "../../../../platform/host/system-clock.ts";
+import type { Clock } from "#lib/clock.ts";
+import { seededRandom } from "#lib/random.ts";
+import type { SharedContext } from "#platform/board/board-part.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
+import { address, TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 import { openSiteDecisions } from "./open-site-decisions.ts";
 
 const speed = 5;

@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
-import { address, TestFleet } from "../../../../../test/support/platform/mqtt/test-fleet.ts";
-import { connectToBoard, createBoardServer } from "../../../../platform/board/mesh-tls.ts";
-import type { TlsCredentials } from "../../../../platform/mqtt/tls-credentials.ts";
+import { connectToBoard, createBoardServer } from "#platform/board/mesh-tls.ts";
+import type { TlsCredentials } from "#platform/mqtt/tls-credentials.ts";
+import { address, TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 import type { Question } from "../../board/decision/messages.ts";
 import { SiteLinks } from "./site-links.ts";
 

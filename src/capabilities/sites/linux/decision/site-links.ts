@@ -2,10 +2,10 @@
 import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
 import type { Server, TLSSocket } from "node:tls";
-import { hasErrorCode } from "../../../../lib/errors.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
-import { connectToBoard, createBoardServer, renewBoardServer } from "../../../../platform/board/mesh-tls.ts";
-import type { TlsCredentials } from "../../../../platform/mqtt/tls-credentials.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { connectToBoard, createBoardServer, renewBoardServer } from "#platform/board/mesh-tls.ts";
+import type { TlsCredentials } from "#platform/mqtt/tls-credentials.ts";
 import { type Question, questionSchema, type Reply, replySchema } from "../../board/decision/messages.ts";
 import type { Outcome } from "../../board/decision/ports.ts";
 import { replyWithinMs } from "../../board/decision/timing.ts";

@@ -1,7 +1,7 @@
 /** Builds the kustomizations of a source. */
 
 import { posix } from "node:path";
-import type { FileDecrypter } from "../../../../api-machinery/sops/file-decrypter.ts";
+import type { FileDecrypter } from "#api-machinery/sops/file-decrypter.ts";
 import { SourceError } from "../../leader/ports.ts";
 import type { ParseRequest, SourceItem } from "../source-content.ts";
 import { collectKustomizeInput, type KustomizeInput, listInputWarnings } from "./collect-files.ts";

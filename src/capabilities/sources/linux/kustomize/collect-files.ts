@@ -1,15 +1,15 @@
 /** Reads the files that a kustomization needs, and no others. Kustomize later sees only these. */
 
 import { posix } from "node:path";
-import { isPlainObject } from "../../../../api/meta/schema.ts";
-import { type ManifestFile, objectsOfFile } from "../../../../api-machinery/manifests/objects-of-file.ts";
-import type { FileDecrypter } from "../../../../api-machinery/sops/file-decrypter.ts";
-import { isSopsFile } from "../../../../api-machinery/sops/is-sops-file.ts";
-import { eachYamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
-import { yamlValue } from "../../../../api-machinery/yaml/yaml-value.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { findPlaceholderProblem } from "../../../../lib/placeholder-file.ts";
-import { decodeLeniently, textOfBytes, UnreadableTextError } from "../../../../lib/text-of-bytes.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
+import { type ManifestFile, objectsOfFile } from "#api-machinery/manifests/objects-of-file.ts";
+import type { FileDecrypter } from "#api-machinery/sops/file-decrypter.ts";
+import { isSopsFile } from "#api-machinery/sops/is-sops-file.ts";
+import { eachYamlDocument } from "#api-machinery/yaml/yaml-document.ts";
+import { yamlValue } from "#api-machinery/yaml/yaml-value.ts";
+import { UsageError } from "#lib/errors.ts";
+import { findPlaceholderProblem } from "#lib/placeholder-file.ts";
+import { decodeLeniently, textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import {
   checkFileSizes,
   type FileTree,

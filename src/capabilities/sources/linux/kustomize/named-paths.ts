@@ -1,6 +1,6 @@
 /** Lists the files and folders that a kustomization, or the configuration of one of its plugins, names. */
 
-import { isPlainObject } from "../../../../api/meta/schema.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
 
 export interface NamedPath {
   /** The top-level field that has the path, such as `resources` or `secretGenerator`. */

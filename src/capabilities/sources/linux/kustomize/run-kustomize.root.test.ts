@@ -6,8 +6,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { changeFiles } from "../../../../../test/support/git-server.ts";
-import { configMap, kustomizeProgram } from "../../../../../test/support/source-fleet.ts";
+import { changeFiles } from "#test/support/git-server.ts";
+import { configMap, kustomizeProgram } from "#test/support/source-fleet.ts";
 import { createSourceDecrypter } from "../source-decrypter.ts";
 import { runKustomize } from "./run-kustomize.ts";
 

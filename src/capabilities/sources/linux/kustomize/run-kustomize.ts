@@ -2,13 +2,13 @@
 
 import { mkdir, mkdtemp, realpath, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
-import type { ObjectInFile } from "../../../../api/rules/manifests/placed-object.ts";
-import { objectsOfFile } from "../../../../api-machinery/manifests/objects-of-file.ts";
-import type { FileDecrypter } from "../../../../api-machinery/sops/file-decrypter.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import { type Command, finishProcess, type ProcessEnd, startProcess } from "../../../../platform/host/child-process.ts";
-import { searchPath } from "../../../../platform/host/run-command.ts";
+import type { ObjectInFile } from "#api/rules/manifests/placed-object.ts";
+import { objectsOfFile } from "#api-machinery/manifests/objects-of-file.ts";
+import type { FileDecrypter } from "#api-machinery/sops/file-decrypter.ts";
+import { UsageError } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { type Command, finishProcess, type ProcessEnd, startProcess } from "#platform/host/child-process.ts";
+import { searchPath } from "#platform/host/run-command.ts";
 import { SourceError } from "../../leader/ports.ts";
 import { limits, tooLargeError } from "../manifest-tree.ts";
 import type { KustomizeInput } from "./collect-files.ts";

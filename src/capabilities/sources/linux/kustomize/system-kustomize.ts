@@ -1,7 +1,7 @@
 /** Finds the leader's program `kustomize`, and installs Debian's package where there is one. */
 
-import { installProgram } from "../../../../platform/host/install-program.ts";
-import { isInstalled } from "../../../../platform/host/run-command.ts";
+import { installProgram } from "#platform/host/install-program.ts";
+import { isInstalled } from "#platform/host/run-command.ts";
 import type { SourceReaderOptions } from "../source-reader.ts";
 
 /** Each failed try downloads the package lists, and some systems will never have the package. */

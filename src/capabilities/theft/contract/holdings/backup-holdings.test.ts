@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { makeClaim } from "../../../../../test/support/client/objects.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { ownBoardLabel } from "../../../../api/rules/volumes/per-board-claims.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { ownBoardLabel } from "#api/rules/volumes/per-board-claims.ts";
+import { makeClaim } from "#test/support/client/objects.ts";
 import { dataHolding, type StolenBoard } from "../holding.ts";
 import { backupHoldings } from "./backup-holdings.ts";
 

@@ -1,17 +1,14 @@
 /** The credentials of repositories that a stolen board was given for its backups. */
 
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { ownBoardOf, perBoardVolumeOf } from "../../../../api/rules/volumes/per-board-claims.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { ownBoardOf, perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
 import {
   type BackupSchedule,
   backupScheduleResource,
   formatRepositoryLocation,
-} from "../../../backups/contract/backup-schedule.ts";
-import { isTemporaryClaim } from "../../../backups/contract/claim-backup.ts";
-import { destinationNamespace } from "../../../monitoring/contract/destination-settings.ts";
+} from "#capabilities/backups/contract/backup-schedule.ts";
+import { isTemporaryClaim } from "#capabilities/backups/contract/claim-backup.ts";
+import { destinationNamespace } from "#capabilities/monitoring/contract/destination-settings.ts";
 import { dataHolding, type Holding, type HoldingFinder, type StolenBoard } from "../holding.ts";
 
 export const backupHoldings: HoldingFinder = {

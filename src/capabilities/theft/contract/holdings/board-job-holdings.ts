@@ -1,9 +1,9 @@
 /** The values that a stolen board had for its BoardJobs, whether or not a run was under way. */
-import { ApiError } from "../../../../api/api-error.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { type BoardJob, boardJobResource } from "../../../board-jobs/contract/board-job.ts";
-import { listOrderedBoards } from "../../../board-jobs/contract/board-job-status.ts";
-import { modelPodOf } from "../../../board-jobs/contract/slice-order.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { type BoardJob, boardJobResource } from "#capabilities/board-jobs/contract/board-job.ts";
+import { listOrderedBoards } from "#capabilities/board-jobs/contract/board-job-status.ts";
+import { modelPodOf } from "#capabilities/board-jobs/contract/slice-order.ts";
 import { type HoldingFinder, holdingsOfPods } from "../holding.ts";
 
 export function selectJobPods(board: string, jobs: readonly BoardJob[]): readonly Pod[] {

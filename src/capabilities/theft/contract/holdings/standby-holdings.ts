@@ -1,7 +1,7 @@
 /** The Secrets and claims that a stolen board had because of standbys. */
-import { ApiError } from "../../../../api/api-error.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { type Standby, standbyResource } from "../../../sites/contract/standby.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { type Standby, standbyResource } from "#capabilities/sites/contract/standby.ts";
 import { type HoldingFinder, holdingsOfPods } from "../holding.ts";
 
 /** Selects the pods that the board holds ready, and those that a standby has taken over from it. */

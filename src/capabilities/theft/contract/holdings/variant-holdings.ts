@@ -1,8 +1,8 @@
 /** Finds the per-board variants and the earlier values of Secrets and ConfigMaps that a stolen board had received. */
-import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { secretResource } from "../../../../api/kinds/secret.ts";
-import { readOriginal } from "../../../rollouts/contract/values/stamped-copies.ts";
-import { selectsBoard, type Values, variantBaseName } from "../../../rollouts/contract/values/variant.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { readOriginal } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
+import { selectsBoard, type Values, variantBaseName } from "#capabilities/rollouts/contract/values/variant.ts";
 import {
   configMapHolding,
   digestValues,

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { copyPlanAnnotation } from "../../../volumes/contract/copy-plan.ts";
-import { copyReportsAnnotation } from "../../../volumes/contract/volume-names.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { copyPlanAnnotation } from "#capabilities/volumes/contract/copy-plan.ts";
+import { copyReportsAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import type { StolenBoard } from "../holding.ts";
 import { volumeHoldings } from "./volume-holdings.ts";
 

@@ -1,8 +1,8 @@
 /** The claims and copies that were on a stolen board. */
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { getCopyPlan, hasUnreadablePlan, listOtherBoardsInPlan } from "../../../volumes/contract/copy-plan.ts";
-import { readCopyReports } from "../../../volumes/contract/copy-report.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { getCopyPlan, hasUnreadablePlan, listOtherBoardsInPlan } from "#capabilities/volumes/contract/copy-plan.ts";
+import { readCopyReports } from "#capabilities/volumes/contract/copy-report.ts";
 import { dataHolding, type HoldingFinder } from "../holding.ts";
 
 export const volumeHoldings: HoldingFinder = {

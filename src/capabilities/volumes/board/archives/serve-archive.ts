@@ -1,8 +1,8 @@
 /** Serves the streams that send or receive a volume of this board as an archive, or move its directory to the trash. */
 
-import { StreamRefusal } from "../../../../agent/streams/stream-refusal.ts";
-import type { RequestOf, StreamServers } from "../../../../agent/streams/stream-servers.ts";
-import type { StreamEndpoint } from "../../../../protocol/board-streams/stream-endpoint.ts";
+import { StreamRefusal } from "#agent/streams/stream-refusal.ts";
+import type { RequestOf, StreamServers } from "#agent/streams/stream-servers.ts";
+import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
 import { encodeNote, readNotes } from "../../contract/volume-copy.ts";
 import { ArchiveSummer } from "./archive-sum.ts";
 import { VolumeArchives, type VolumeArchivesOptions } from "./volume-archives.ts";

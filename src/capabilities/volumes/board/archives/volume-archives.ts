@@ -4,11 +4,11 @@
  */
 
 import { dirname } from "node:path";
-import type { Archiver } from "../../../../agent/ports/files.ts";
-import { StreamRefusal } from "../../../../agent/streams/stream-refusal.ts";
-import { makeDirectories, makeDirectory, siblingPath } from "../../../../agent/volumes/make-path.ts";
-import { pathExists } from "../../../../agent/volumes/path-exists.ts";
-import { messageOf } from "../../../../lib/errors.ts";
+import type { Archiver } from "#agent/ports/files.ts";
+import { StreamRefusal } from "#agent/streams/stream-refusal.ts";
+import { makeDirectories, makeDirectory, siblingPath } from "#agent/volumes/make-path.ts";
+import { pathExists } from "#agent/volumes/path-exists.ts";
+import { messageOf } from "#lib/errors.ts";
 import { incomingPrefix } from "../../contract/directory-names.ts";
 import { NoSpaceError, type VolumePlace } from "../../contract/volume-access.ts";
 import { resolveProvisionedPath } from "../own-directory.ts";

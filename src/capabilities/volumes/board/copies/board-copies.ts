@@ -1,7 +1,7 @@
 /** Sends and keeps the copies of volumes on one board (`docs/design/claim-copies.md`). */
 
-import { messageOf } from "../../../../lib/errors.ts";
-import type { CopyAge } from "../../../../protocol/telemetry/carriers.ts";
+import { messageOf } from "#lib/errors.ts";
+import type { CopyAge } from "#protocol/telemetry/carriers.ts";
 import { unreadablePlanText } from "../../contract/copy-plan.ts";
 import { type CopyReport, copyReportFormat } from "../../contract/copy-report.ts";
 import type { SitePod } from "../../contract/standby-claims.ts";

@@ -3,10 +3,10 @@
  * stored: the checks of an intact copy write nothing.
  */
 
-import { delay } from "../../../../lib/clock.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { delay } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { ReportedCopy } from "../../contract/copy-report.ts";
 import { forMove, verificationRequests } from "../../contract/copy-verification.ts";
 import { copyingStateOf } from "../../contract/volume-state.ts";

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import type { Loose } from "../../../../../test/support/apiserver/test-api.ts";
-import { passTime } from "../../../../../test/support/lib/pass-time.ts";
-import { VirtualClock } from "../../../../../test/support/lib/virtual-clock.ts";
-import { silentLogger } from "../../../../lib/logger.ts";
-import { Semaphore } from "../../../../lib/semaphore.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { Semaphore } from "#lib/semaphore.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { createInitialPlan } from "../../contract/copy-plan.ts";
 import { CopySender } from "./copy-sender.ts";
 

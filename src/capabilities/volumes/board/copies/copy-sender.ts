@@ -1,12 +1,12 @@
 /** Renews one keeper's copies of one volume, or of a group's volumes, at their interval. It needs no voter. */
 
-import { doublingMs } from "../../../../lib/backoff.ts";
-import { delay } from "../../../../lib/clock.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { hasErrorCode, messageOf } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import type { Semaphore } from "../../../../lib/semaphore.ts";
-import { untilAborted } from "../../../../lib/until-aborted.ts";
+import { doublingMs } from "#lib/backoff.ts";
+import { delay } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { hasErrorCode, messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { Semaphore } from "#lib/semaphore.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import type { SendFailure } from "../../contract/copy-report.ts";
 import { copyEmptyAnnotation } from "../../contract/copy-settings.ts";
 import { verificationRequests } from "../../contract/copy-verification.ts";

@@ -1,6 +1,6 @@
 /** Starts and stops the board's senders: one for each receiving board and group of volumes. */
 
-import { Semaphore } from "../../../../lib/semaphore.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import type { SendFailure } from "../../contract/copy-report.ts";
 import type { KnownVolume } from "../positions/data-positions.ts";
 import { CopySender } from "./copy-sender.ts";

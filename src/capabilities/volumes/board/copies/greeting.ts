@@ -1,10 +1,10 @@
 /** One line of JSON in each direction before a copy: the source names the volume, and the keeper accepts or refuses. */
 
 import { z } from "zod";
-import { branchEndSchema, positionSchema } from "../../../../api/kinds/data-position.ts";
-import { type Clock, startDeadline } from "../../../../lib/clock.ts";
-import { parseJsonOrUndefined } from "../../../../lib/parse-json.ts";
-import { encodeJsonLine } from "../../../../protocol/json-lines.ts";
+import { branchEndSchema, positionSchema } from "#api/kinds/data-position.ts";
+import { type Clock, startDeadline } from "#lib/clock.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
+import { encodeJsonLine } from "#protocol/json-lines.ts";
 import type { CopyLink } from "../transfer/ports.ts";
 
 export const offerSchema = z.object({

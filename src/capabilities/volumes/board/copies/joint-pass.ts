@@ -1,5 +1,5 @@
 /** Synchronizes the passes of a group's volumes on the source: they share each pause, and each decision to pause. */
-import { untilAborted } from "../../../../lib/until-aborted.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import type { WhilePaused } from "../../contract/volume-access.ts";
 
 export class JointPass {

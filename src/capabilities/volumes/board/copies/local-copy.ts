@@ -1,8 +1,8 @@
 /** This board's copy of one volume, and its age. Ages stay in memory, so an unchanged pass writes nothing. */
 
 import { basename, dirname, join } from "node:path";
-import type { Position } from "../../../../api/kinds/data-position.ts";
-import type { CopyAge } from "../../../../protocol/telemetry/carriers.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import type { CopyAge } from "#protocol/telemetry/carriers.ts";
 import type { ReportedCopy } from "../../contract/copy-report.ts";
 import type { Agree, CopyLink, CopyState } from "../transfer/ports.ts";
 import { CopyChecks } from "./copy-checks.ts";

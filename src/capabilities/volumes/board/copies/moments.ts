@@ -2,7 +2,7 @@
  * Records which copies on this board were taken at the same moment. One write of this record commits a whole group's
  * update, once all its journals are ready. After a power cut, only the recorded journals are applied.
  */
-import { Semaphore } from "../../../../lib/semaphore.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import type { Offer } from "./greeting.ts";
 import type { CopyFiles, Moment } from "./ports.ts";
 

@@ -1,6 +1,6 @@
 /** Derives one board's role from a volume's plan. Pure. */
 
-import type { Position } from "../../../../api/kinds/data-position.ts";
+import type { Position } from "#api/kinds/data-position.ts";
 import { type CopyPlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
 import type { CopyReport } from "../../contract/copy-report.ts";
 import { isAtLeast, mayReplace } from "../../contract/position.ts";

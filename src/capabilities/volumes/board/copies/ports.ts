@@ -1,9 +1,9 @@
 /** The ports that the code for copies needs from the rest of the board. */
 
 import { z } from "zod";
-import type { Position } from "../../../../api/kinds/data-position.ts";
-import type { Clock } from "../../../../lib/clock.ts";
-import type { Logger } from "../../../../lib/logger.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { type SitePromotion, sitePromotionSchema } from "../../contract/copy-plan.ts";
 import type { TrashReason } from "../../contract/volume-report.ts";

@@ -1,5 +1,5 @@
 /** The board's record of one copied volume, in memory and on the disk. Calls that change it must not overlap. */
-import { sameJson } from "../../../../lib/same-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { CopyFiles, VolumeRecord } from "./ports.ts";
 
 export class StoredRecord {

@@ -1,10 +1,10 @@
 /** Carries out this board's role for one copied volume: sends it, keeps a copy, promotes it, or clears old data. */
 
-import { messageOf } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import { type Outcome, PartLoop } from "../../../../lib/parts/part-loop.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
-import { Semaphore } from "../../../../lib/semaphore.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import { type CopyPlan, staleAfterMs } from "../../contract/copy-plan.ts";
 import type { CopyReport, ReportedCopy } from "../../contract/copy-report.ts";
 import { toBranchEnd } from "../../contract/position.ts";

@@ -3,14 +3,14 @@
 import { readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../../test/support/agent/test-board.ts";
-import { ageTrash } from "../../../../../test/support/capabilities/volumes/board/age-trash.ts";
-import { eventually } from "../../../../../test/support/lib/eventually.ts";
-import { passTime } from "../../../../../test/support/lib/pass-time.ts";
-import { label } from "../../../../agent/pod/observed-pod.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { sliceKey } from "../../../../protocol/board-link.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { sliceKey } from "#protocol/board-link.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { ageTrash } from "#test/support/capabilities/volumes/board/age-trash.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
 import { comparePositions, stepPosition } from "../../contract/position.ts";
 import type { KeptReport } from "../../contract/volume-report.ts";
 

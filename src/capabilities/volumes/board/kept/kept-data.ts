@@ -3,11 +3,11 @@
  * decides this from the pods that it starts, so it needs no leader and no link (`docs/design/updates.md`).
  */
 import { dirname } from "node:path";
-import { workloadOf } from "../../../../agent/pod/observed-pod.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { messageOf } from "../../../../lib/errors.ts";
+import { workloadOf } from "#agent/pod/observed-pod.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { messageOf } from "#lib/errors.ts";
 import { describeKeptOffer, lostDataText, readKeepOrder, returnedDataText } from "../../contract/keep-order.ts";
 import type { Behind, KeptReport } from "../../contract/volume-report.ts";
 import { findProvisionedDirectory } from "../own-directory.ts";

@@ -2,8 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { jsonAs } from "../../../../lib/parse-json.ts";
-import { Semaphore } from "../../../../lib/semaphore.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { Semaphore } from "#lib/semaphore.ts";
 import type { VolumeDirectories } from "../volume-directories.ts";
 import { type KeptRecord, keptRecordSchema } from "./plan.ts";
 

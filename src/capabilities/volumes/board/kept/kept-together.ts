@@ -2,9 +2,9 @@
  * Keeps this board's part of the claims of several services, in the stages that the leader orders. The pauses of all boards
  * overlap, so the data is from one moment (`docs/design/updates.md`).
  */
-import { messageOf } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import { untilAborted } from "../../../../lib/until-aborted.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import type { KeepTogether } from "../../contract/keep-order.ts";
 import type { KeptReport } from "../../contract/volume-report.ts";
 import { readInode } from "../volume-directories.ts";

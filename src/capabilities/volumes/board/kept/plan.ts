@@ -1,8 +1,8 @@
 /** Decides what the start of a pod means for the data that was kept before an update. Pure. */
 import { z } from "zod";
-import { workloadOf } from "../../../../agent/pod/observed-pod.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { listTemplateImages } from "../../../../api/rules/images/template-images.ts";
+import { workloadOf } from "#agent/pod/observed-pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { listTemplateImages } from "#api/rules/images/template-images.ts";
 
 /** The data of one pod's claims, as of one moment before an update. */
 export const keptRecordSchema = z.object({

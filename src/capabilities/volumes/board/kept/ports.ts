@@ -1,8 +1,8 @@
 /** What the keeping of data before an update needs from its board. */
-import type { EventRecorder } from "../../../../agent/events/event-recorder.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { Clock } from "../../../../lib/clock.ts";
+import type { EventRecorder } from "#agent/events/event-recorder.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { VolumeAccess } from "../../contract/volume-access.ts";
 import type { VolumeUser } from "../predecessors.ts";
 import type { SendOptions, VolumeCopier } from "../transfer/ports.ts";

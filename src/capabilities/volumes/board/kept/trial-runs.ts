@@ -2,11 +2,11 @@
  * Watches the containers that write during an update's trial. The trial lasts only while each of them ends by itself soon
  * after its start. A version that runs on may acknowledge writes, also if it is never Ready.
  */
-import type { ObservedPod, PodContainer } from "../../../../agent/pod/observed-pod.ts";
-import { runTimeMs } from "../../../../agent/pod/restart.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { containersOf } from "../../../../api/kinds/pod-state.ts";
-import { claimOfVolume } from "../../../../api/pod-claims.ts";
+import type { ObservedPod, PodContainer } from "#agent/pod/observed-pod.ts";
+import { runTimeMs } from "#agent/pod/restart.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { containersOf } from "#api/kinds/pod-state.ts";
+import { claimOfVolume } from "#api/pod-claims.ts";
 import type { KeptRecords } from "./kept-records.ts";
 import { type KeptRecord, runsUpdate, shortRunMs } from "./plan.ts";
 

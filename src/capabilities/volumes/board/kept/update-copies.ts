@@ -3,13 +3,13 @@
  * short. A copy is disposable until it goes to the trash.
  */
 import { basename, dirname, join } from "node:path";
-import { siblingPath } from "../../../../agent/volumes/make-path.ts";
-import { listDirectory, pathExists } from "../../../../agent/volumes/path-exists.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
-import { Lazy } from "../../../../lib/lazy.ts";
-import { lifetimes } from "../../../../lib/lifetimes.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { siblingPath } from "#agent/volumes/make-path.ts";
+import { listDirectory, pathExists } from "#agent/volumes/path-exists.ts";
+import { messageOf } from "#lib/errors.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
+import { Lazy } from "#lib/lazy.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import { incomingPrefix, keptPrefix } from "../../contract/directory-names.ts";
 import type { KeepTogether } from "../../contract/keep-order.ts";

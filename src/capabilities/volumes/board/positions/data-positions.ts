@@ -3,10 +3,10 @@
  * anybody hears of it, so that a power cut never makes a volume look older than its copies.
  */
 import { z } from "zod";
-import { type BranchEnd, branchEndSchema, type Position, positionSchema } from "../../../../api/kinds/data-position.ts";
-import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
-import type { Random } from "../../../../lib/random.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { type BranchEnd, branchEndSchema, type Position, positionSchema } from "#api/kinds/data-position.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
+import type { Random } from "#lib/random.ts";
+import { sameJson } from "#lib/same-json.ts";
 import {
   beginChosenBranch,
   beginLineage,

@@ -1,9 +1,9 @@
 /** Stores the position of a directory in a file of its own, which earlier releases leave as it is. */
 import { readFile, stat, unlink } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { siblingPath } from "../../../../agent/volumes/make-path.ts";
-import { hasErrorCode, ignoreMissingPath } from "../../../../lib/errors.ts";
-import { parseJsonOrUndefined } from "../../../../lib/parse-json.ts";
+import { siblingPath } from "#agent/volumes/make-path.ts";
+import { hasErrorCode, ignoreMissingPath } from "#lib/errors.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
 import { copyPrefix } from "../../contract/directory-names.ts";
 import type { DiskCalls } from "../disk-calls.ts";
 import { type PositionFiles, storedPositionSchema } from "./data-positions.ts";

@@ -1,11 +1,11 @@
 /** The real agent with a claim without copies. The test plays the leader, which remembers the volume's position. */
 import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { type AgentBench, agentBench } from "../../../../../test/support/agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../../../test/support/agent/test-board.ts";
-import { eventually } from "../../../../../test/support/lib/eventually.ts";
-import type { Position } from "../../../../api/kinds/data-position.ts";
-import { seededRandom } from "../../../../lib/random.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import { seededRandom } from "#lib/random.ts";
+import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 import { comparePositions } from "../../contract/position.ts";
 
 let bench: AgentBench;

@@ -1,12 +1,12 @@
 /** Keeps pods from starting on older data, and counts the start of each writer. */
-import { isRunPod } from "../../../../agent/slice/run-pods.ts";
-import type { ClaimVolume } from "../../../../agent/volumes/claim-driver.ts";
-import { failedMountError } from "../../../../agent/volumes/volume-files.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { PodClaim } from "../../../../api/pod-claims.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { type Clock, endsWithin } from "../../../../lib/clock.ts";
+import { isRunPod } from "#agent/slice/run-pods.ts";
+import type { ClaimVolume } from "#agent/volumes/claim-driver.ts";
+import { failedMountError } from "#agent/volumes/volume-files.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodClaim } from "#api/pod-claims.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { type Clock, endsWithin } from "#lib/clock.ts";
 import { getCopyPlan } from "../../contract/copy-plan.ts";
 import { behindReasons } from "../../contract/data-instances.ts";
 import type { Behind } from "../../contract/volume-report.ts";

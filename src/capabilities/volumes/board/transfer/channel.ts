@@ -1,8 +1,8 @@
 /** One board's end of a copy's link: the greeting, messages, heartbeats, and the exchange of errors. */
-import { type Clock, endsWithin, startDeadline } from "../../../../lib/clock.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
-import { untilAborted } from "../../../../lib/until-aborted.ts";
+import { type Clock, endsWithin, startDeadline } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import { badPeerError, CopyError } from "./copy-error.ts";
 import { ByteReader, emptyFrame, MessageWriter, readMessages } from "./frames.ts";
 import { type Message, type Received, wireVersion } from "./messages.ts";

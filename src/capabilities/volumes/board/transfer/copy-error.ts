@@ -1,4 +1,4 @@
-import { OperationalError } from "../../../../lib/errors.ts";
+import { OperationalError } from "#lib/errors.ts";
 
 export const copyFailures = [
   /** The source has no files, and the copy has some. */

@@ -5,7 +5,7 @@
  */
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { type KernelDate, kernelDate } from "../../../../lib/dates.ts";
+import { type KernelDate, kernelDate } from "#lib/dates.ts";
 
 /** The line format for find's `-printf`. No path contains `//`. */
 export const lineFormat = String.raw`%P//%y %i %n %s %C@ %T@\0`;

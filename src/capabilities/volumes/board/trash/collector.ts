@@ -1,8 +1,8 @@
 /** Empties the trash: when a directory expires, when a user asks for it, and when a disk needs space. */
-import { isBelowFreeSpaceReserve } from "../../../../agent/disk/free-space.ts";
-import { type Clock, msUntilNextInterval, pulseMs } from "../../../../lib/clock.ts";
-import type { Logger } from "../../../../lib/logger.ts";
-import type { Part } from "../../../../lib/parts/part-loop.ts";
+import { isBelowFreeSpaceReserve } from "#agent/disk/free-space.ts";
+import { type Clock, msUntilNextInterval, pulseMs } from "#lib/clock.ts";
+import type { Logger } from "#lib/logger.ts";
+import type { Part } from "#lib/parts/part-loop.ts";
 import type { VolumeDirectories } from "../volume-directories.ts";
 import { isExpired, isSaveDue } from "./plan.ts";
 

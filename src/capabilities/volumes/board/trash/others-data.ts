@@ -1,6 +1,6 @@
 /** Tells whether data that arrives for one namespace would cost another its only data in the trash. Pure. */
-import type { FreeSpace } from "../../../../agent/disk/free-space.ts";
-import type { DiskSpace } from "../../../../agent/ports/machine.ts";
+import type { FreeSpace } from "#agent/disk/free-space.ts";
+import type { DiskSpace } from "#agent/ports/machine.ts";
 import { reliefShareMin, sizeOfAll, spaceWithout, type TrashEntry } from "./plan.ts";
 
 /** The distance to keep from each limit, for what is written before the next look at the disk. */

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { freeSpaceOf, isBelowFreeSpaceReserve } from "../../../../agent/disk/free-space.ts";
-import { defaultUpkeep } from "../../../../api/rules/node-pressure/upkeep-settings.ts";
+import { freeSpaceOf, isBelowFreeSpaceReserve } from "#agent/disk/free-space.ts";
+import { defaultUpkeep } from "#api/rules/node-pressure/upkeep-settings.ts";
 import { chooseForRemoval, chooseReportedSpace, chooseSetForRemoval, type TrashEntry } from "./plan.ts";
 
 /** A disk of 100,000 bytes, whose reserve is 10,000. */

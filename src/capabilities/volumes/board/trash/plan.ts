@@ -1,8 +1,8 @@
 /** Decides which directories are removed from the trash, and in which order. Pure. */
 
 import { z } from "zod";
-import type { FreeSpace } from "../../../../agent/disk/free-space.ts";
-import type { DiskSpace } from "../../../../agent/ports/machine.ts";
+import type { FreeSpace } from "#agent/disk/free-space.ts";
+import type { DiskSpace } from "#agent/ports/machine.ts";
 import { trashedFilePrefix } from "../../contract/directory-names.ts";
 import { comparePositions } from "../../contract/position.ts";
 import { sortByPenalties } from "../../contract/suited-boards.ts";

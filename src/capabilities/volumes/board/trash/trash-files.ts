@@ -2,12 +2,12 @@
 
 import { chmod, chown, readdir, rename, rmdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import type { Archiver } from "../../../../agent/ports/files.ts";
-import { makeDirectory } from "../../../../agent/volumes/make-path.ts";
-import { listDirectory } from "../../../../agent/volumes/path-exists.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import { reclaimActionOf } from "../../../../api/rules/volumes/reclaiming.ts";
-import { hasErrorCode, ignoreMissing } from "../../../../lib/errors.ts";
+import type { Archiver } from "#agent/ports/files.ts";
+import { makeDirectory } from "#agent/volumes/make-path.ts";
+import { listDirectory } from "#agent/volumes/path-exists.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { reclaimActionOf } from "#api/rules/volumes/reclaiming.ts";
+import { hasErrorCode, ignoreMissing } from "#lib/errors.ts";
 import { incomingPrefix, recycledPrefix } from "../../contract/directory-names.ts";
 import { trashRetentionMs } from "../../contract/trash-time.ts";
 import { buildVolumeOrigin } from "../../contract/volume-origin.ts";

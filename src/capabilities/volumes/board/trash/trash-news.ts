@@ -1,9 +1,9 @@
 /** The parts of the board's report by which commands warn of a full trash, and explain an entry that is gone. */
 
 import { dirname } from "node:path";
-import type { DiskSpace } from "../../../../agent/ports/machine.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import { storageBytes } from "../../../../api/rules/volumes/matching-volume.ts";
+import type { DiskSpace } from "#agent/ports/machine.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { storageBytes } from "#api/rules/volumes/matching-volume.ts";
 import type { TrashSpace } from "../../contract/trash-space.ts";
 import { isRedundantData, type LooseDirectory, type VolumeReport } from "../../contract/volume-report.ts";
 import { findProvisionedDirectory } from "../own-directory.ts";

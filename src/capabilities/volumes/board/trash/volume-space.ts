@@ -4,10 +4,10 @@
  */
 
 import { basename, dirname } from "node:path";
-import { type FreeSpace, isBelowFreeSpaceReserve } from "../../../../agent/disk/free-space.ts";
-import type { DiskSpace } from "../../../../agent/ports/machine.ts";
-import { byteText, formatMegabytes } from "../../../../lib/byte-text.ts";
-import type { Clock } from "../../../../lib/clock.ts";
+import { type FreeSpace, isBelowFreeSpaceReserve } from "#agent/disk/free-space.ts";
+import type { DiskSpace } from "#agent/ports/machine.ts";
+import { byteText, formatMegabytes } from "#lib/byte-text.ts";
+import type { Clock } from "#lib/clock.ts";
 import { trashedFilePrefix } from "../../contract/directory-names.ts";
 import { type ArrivalSpace, NoSpaceError } from "../../contract/volume-access.ts";
 import type { DiskCalls } from "../disk-calls.ts";

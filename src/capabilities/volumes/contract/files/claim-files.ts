@@ -1,6 +1,6 @@
 /** The client for a claim's files, which the command and the dashboard share. */
-import { UsageError } from "../../../../lib/errors.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
+import { UsageError } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import type { ClaimName } from "../claim-groups.ts";
 import {
   type FileNote,

@@ -2,8 +2,8 @@
  * Paths in a claim. A file's name is any bytes, so commands, pages and messages all use its *text*: `\xNN` stands for
  * a byte that is not UTF-8 or would not show, and `\\` for a backslash. A listed name can thus be typed back.
  */
-import { concatenate } from "../../../../lib/byte-arrays.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import { concatenate } from "#lib/byte-arrays.ts";
+import { UsageError } from "#lib/errors.ts";
 
 const nameBytesMax = 255;
 /** A path travels in a URL, where each byte may take nine characters. */

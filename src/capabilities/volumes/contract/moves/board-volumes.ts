@@ -1,10 +1,10 @@
 /** Chooses the volumes that leave a drained board, and the boards that take them. Pure. */
 
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
 import { getCopyPlan } from "../copy-plan.ts";
 import { canRunPodsOn, isMetered, rankSuitableBoards, sortByPenalties } from "../suited-boards.ts";
 import {

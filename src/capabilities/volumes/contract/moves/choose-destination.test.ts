@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { makeClaim, makeNode, makeVolume } from "../../../../../test/support/client/objects.ts";
-import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { makeClaim, makeNode, makeVolume } from "#test/support/client/objects.ts";
 import { chooseDestination } from "./board-volumes.ts";
 
 it.each(["b2", "b3"])("a claim of a stopped Deployment follows its other claim to %s", (board) => {

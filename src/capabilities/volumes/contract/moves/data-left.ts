@@ -1,10 +1,10 @@
 /** Names the data that a drain leaves on its board. Copies of other boards' data do not count. Pure. */
 
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { DataLeft, DrainOrder } from "../../../../api/kinds/node-drain.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { DataLeft, DrainOrder } from "#api/kinds/node-drain.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { getCopyPlan } from "../copy-plan.ts";
 import { findManualVolumePaths, writableHostPaths } from "../host-paths.ts";
 import { findStrayDirectories } from "../stray-directories.ts";

@@ -1,17 +1,17 @@
 /** The objects from which drains and moves are planned, and how they belong together. */
-import type { Job } from "../../../../api/kinds/batch/job.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
-import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
-import { claimsOfPod } from "../../../../api/pod-claims.ts";
-import { findClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import type { Workload } from "../../../../api/rules/workload-template.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { memoize } from "../../../../lib/memoize.ts";
+import type { Job } from "#api/kinds/batch/job.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import { findClaimTies } from "#api/rules/applications/claim-ties.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import type { Workload } from "#api/rules/workload-template.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { memoize } from "#lib/memoize.ts";
 import { findSiblingClaimNames } from "../claim-groups.ts";
 
 export interface FleetState {

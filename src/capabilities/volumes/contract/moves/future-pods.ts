@@ -1,7 +1,7 @@
 /** Finds the pods that workloads will start on a claim, as a CronJob does tonight. Pure. */
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
-import { getTemplate, type Workload } from "../../../../api/rules/workload-template.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { getTemplate, type Workload } from "#api/rules/workload-template.ts";
 import type { FleetState } from "./fleet-state.ts";
 
 export interface FuturePod extends Pick<PodTemplateSpec, "spec"> {

@@ -1,6 +1,6 @@
 /** Reads how far the boards have come with a move, and finds what keeps it from going on. Pure. */
-import { isNodeReady } from "../../../../api/kinds/node.ts";
-import type { MoveStatus } from "../../../../api/kinds/volume-move.ts";
+import { isNodeReady } from "#api/kinds/node.ts";
+import type { MoveStatus } from "#api/kinds/volume-move.ts";
 import { getCopyPlan, hasUnreadablePlan, unreadablePlanText } from "../copy-plan.ts";
 import { type CopyReport, hasUnreadableReport, readCopyReports, unreadableReportText } from "../copy-report.ts";
 import { isDataBehind } from "../data-instances.ts";

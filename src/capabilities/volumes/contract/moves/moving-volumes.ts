@@ -1,9 +1,9 @@
 /** Decides which of an application's volumes a move takes along. Pure. */
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { MoveOrder } from "../../../../api/kinds/volume-move.ts";
-import { diskBytes } from "../../../../api/rules/volumes/matching-volume.ts";
-import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
-import { allowsNode } from "../../../../api/rules/volumes/volume-board.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { MoveOrder } from "#api/kinds/volume-move.ts";
+import { diskBytes } from "#api/rules/volumes/matching-volume.ts";
+import { storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
+import { allowsNode } from "#api/rules/volumes/volume-board.ts";
 import { canRunPodsOn, neededDiskBytes } from "../suited-boards.ts";
 import { type FleetState, findNode, listApplicationGroups, listPodsOf, type Member } from "./fleet-state.ts";
 import { listFuturePods } from "./future-pods.ts";

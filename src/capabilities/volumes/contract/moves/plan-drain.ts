@@ -2,12 +2,12 @@
  * Decides the next step of a drain (`docs/design/drains.md`). The volumes move first, one group at a time, so that each
  * application stops only for its own data. Then the other pods are evicted. Pure.
  */
-import { describeDrainObstacles, planDrain } from "../../../../api/drain-plan.ts";
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import type { DataLeft, DrainOrder, DrainStatus, EvictedPod } from "../../../../api/kinds/node-drain.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../../api/kinds/volume-move.ts";
+import { describeDrainObstacles, planDrain } from "#api/drain-plan.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { DataLeft, DrainOrder, DrainStatus, EvictedPod } from "#api/kinds/node-drain.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "#api/kinds/volume-move.ts";
 import { readCopyReports } from "../copy-report.ts";
 import { chooseMove, isTakenAlong, listVolumesOn } from "./board-volumes.ts";
 import { describeVolumeLeft, listDataLeft, listPathsLeft, listPendingAsides } from "./data-left.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { makeClaim, makeNode, makeVolume } from "../../../../../test/support/client/objects.ts";
+import { makeClaim, makeNode, makeVolume } from "#test/support/client/objects.ts";
 import { dataSearchCondition } from "../volume-names.ts";
 import { planMove } from "./plan-move.ts";
 

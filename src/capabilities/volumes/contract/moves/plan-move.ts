@@ -3,12 +3,12 @@
  * pods, and cleans up. Every action may be repeated, so that another leader can continue after any of them. Pure.
  */
 
-import { declaresFeature, lacksFeature } from "../../../../api/declared-features.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "../../../../api/kinds/volume-move.ts";
-import { explainOtherBoard } from "../../../../api/rules/volumes/per-board-claims.ts";
+import { declaresFeature, lacksFeature } from "#api/declared-features.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "#api/kinds/volume-move.ts";
+import { explainOtherBoard } from "#api/rules/volumes/per-board-claims.ts";
 import { getCopyPlan } from "../copy-plan.ts";
 import { forMove, forMoveWithId, isTooOldToVerifyCopies, isVerified } from "../copy-verification.ts";
 import { describeHold } from "../operations/claim-holds.ts";

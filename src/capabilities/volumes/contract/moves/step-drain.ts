@@ -1,12 +1,12 @@
 /** Carries out one step of a drain. */
 
-import { ApiError } from "../../../../api/api-error.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { DrainStatus, EvictedPod } from "../../../../api/kinds/node-drain.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { objectPath } from "../../../../api/resource-path.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { DrainStatus, EvictedPod } from "#api/kinds/node-drain.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { objectPath } from "#api/resource-path.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { OtherData } from "../volume-additions.ts";
 import type { FleetState } from "./fleet-state.ts";
 import { describeDrainProgress, planDrainStep } from "./plan-drain.ts";

@@ -1,13 +1,13 @@
 /** Carries out one step of a move. */
 
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { MoveOrder, MoveStatus } from "../../../../api/kinds/volume-move.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { read, retryUntilVoterAnswers } from "../../../../api/typed-requests.ts";
-import { unreachable } from "../../../../lib/assert.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import type { MoveOrder, MoveStatus } from "#api/kinds/volume-move.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { unreachable } from "#lib/assert.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { removeOldDirectory } from "../archive-transfer.ts";
 import { assignVolume, isRefusal, retryUntilReady } from "../claim-operations.ts";
 import { checkPods, deletePod } from "../claim-pods.ts";

@@ -1,9 +1,9 @@
 /** What the steps of drains and moves need from the leader, or from a command that stands in for it. */
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { DrainStatus } from "../../../../api/kinds/node-drain.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { MoveOrder, MoveStatus } from "../../../../api/kinds/volume-move.ts";
-import type { Stopwatch } from "../../../../lib/stopwatch.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { DrainStatus } from "#api/kinds/node-drain.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { MoveOrder, MoveStatus } from "#api/kinds/volume-move.ts";
+import type { Stopwatch } from "#lib/stopwatch.ts";
 import type { TransferArchive, TransferSession } from "../archive-transfer.ts";
 
 export interface StepPorts {

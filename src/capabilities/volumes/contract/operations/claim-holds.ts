@@ -1,19 +1,16 @@
 /** Takes and releases the hold of a claim. Each write names the version of the claim from which it was decided. */
 
-import { ApiError } from "../../../../api/api-error.ts";
-import type { HoldOwner, OperationOrder } from "../../../../api/kinds/claim-operation.ts";
-import { hasOperationEnded } from "../../../../api/kinds/claim-operation.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { objectPath } from "../../../../api/resource-path.ts";
-import type { RequestSession } from "../../../../api/typed-requests.ts";
-import { find, retryUntilVoterAnswers } from "../../../../api/typed-requests.ts";
-import { holdAnnotation } from "../../../../api/volume-names.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { HoldOwner, OperationOrder } from "#api/kinds/claim-operation.ts";
+import { hasOperationEnded } from "#api/kinds/claim-operation.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { objectPath } from "#api/resource-path.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { find, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
+import { messageOf } from "#lib/errors.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { dataSearchCondition, restoreFailureAnnotation } from "../volume-names.ts";
 import { formatOperationReason, formatReleaseCommand, readHold } from "./released-holds.ts";
 

@@ -1,9 +1,9 @@
 /** Follows an operation to its end, and does the command's part of it. */
-import { hasOperationEnded, type OperationOrder, type OperationStatus } from "../../../../api/kinds/claim-operation.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { askEveryMs, type RequestSession, read, retryUntilVoterAnswers } from "../../../../api/typed-requests.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { poll } from "../../../../lib/poll.ts";
+import { hasOperationEnded, type OperationOrder, type OperationStatus } from "#api/kinds/claim-operation.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { askEveryMs, type RequestSession, read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { poll } from "#lib/poll.ts";
 import { adviseOnOperation } from "./claim-holds.ts";
 import type { OperationRunner } from "./operation-runners.ts";
 import { beatEveryMs } from "./plan-operation.ts";

@@ -1,15 +1,10 @@
 /** The objects from which an operation's next step is planned. */
 
-import type {
-  ClaimProgress,
-  OperationOrder,
-  OperationStatus,
-  OrderedClaim,
-} from "../../../../api/kinds/claim-operation.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
+import type { ClaimProgress, OperationOrder, OperationStatus, OrderedClaim } from "#api/kinds/claim-operation.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import {
   formatCommandReason,
   formatOperationReason,

@@ -1,14 +1,11 @@
 /** The two ways in which a command follows an operation: it watches the leader, or takes the leader's steps itself. */
 
-import { hasOperationEnded, type OperationOrder, type OperationStatus } from "../../../../api/kinds/claim-operation.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { type RequestSession, read, retryUntilVoterAnswers } from "../../../../api/typed-requests.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { Stopwatch } from "../../../../lib/stopwatch.ts";
+import { hasOperationEnded, type OperationOrder, type OperationStatus } from "#api/kinds/claim-operation.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { type RequestSession, read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { UsageError } from "#lib/errors.ts";
+import { Stopwatch } from "#lib/stopwatch.ts";
 import { patchClaim, retryAfterConflict } from "./claim-holds.ts";
 import { beginStatus } from "./plan-operation.ts";
 import { type OperationPorts, stepOperation } from "./step-operation.ts";

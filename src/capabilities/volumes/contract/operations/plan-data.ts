@@ -1,7 +1,7 @@
 /** Plans the phase in which the claims of an operation get their data, or get their former data back. Pure. */
 
-import type { ClaimProgress } from "../../../../api/kinds/claim-operation.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
+import type { ClaimProgress } from "#api/kinds/claim-operation.ts";
+import { boardLabel } from "#api/volume-names.ts";
 import { beginWithAnnotation, restoredAnnotation, restoreFailureAnnotation } from "../volume-names.ts";
 import { volumeReportOf } from "../volume-report.ts";
 import { formatOperationCommand } from "./claim-holds.ts";

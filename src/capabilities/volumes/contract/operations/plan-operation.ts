@@ -3,11 +3,11 @@
  * action may be repeated, so that another leader can continue after any of them. Pure.
  */
 
-import type { ClaimProgress, OperationOrder, OperationStatus } from "../../../../api/kinds/claim-operation.ts";
-import { isNodeReady } from "../../../../api/kinds/node.ts";
-import { boardLabel, holdAnnotation } from "../../../../api/volume-names.ts";
-import { unreachable } from "../../../../lib/assert.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import type { ClaimProgress, OperationOrder, OperationStatus } from "#api/kinds/claim-operation.ts";
+import { isNodeReady } from "#api/kinds/node.ts";
+import { boardLabel, holdAnnotation } from "#api/volume-names.ts";
+import { unreachable } from "#lib/assert.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { restoredAnnotation, restoreFromAnnotation } from "../volume-names.ts";
 import { explainRefusedHold } from "./claim-holds.ts";
 import { listEarlierData } from "./former-data.ts";

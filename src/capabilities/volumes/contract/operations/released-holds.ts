@@ -2,9 +2,9 @@
  * The adapter for released peers, which take the text of `bramble.io/copying` for a hold's owner and for its order. This is
  * the only file that words or compares that text. Never reword a sentence: released leaders, boards and pages read them.
  */
-import type { HoldOwner, OperationOrder, OrderedClaim } from "../../../../api/kinds/claim-operation.ts";
-import type { AnnotatedObject } from "../../../../api/meta/json-annotation.ts";
-import { holdAnnotation } from "../../../../api/volume-names.ts";
+import type { HoldOwner, OperationOrder, OrderedClaim } from "#api/kinds/claim-operation.ts";
+import type { AnnotatedObject } from "#api/meta/json-annotation.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
 
 export interface BackupName {
   readonly schedule: string;

@@ -1,13 +1,10 @@
 /** Orders an operation on claims and follows it, for commands and for the dashboard (`docs/design/claim-operations.md`). */
 
-import { ApiError } from "../../../../api/api-error.ts";
-import type { OperationOrder, OperationStatus, OrderedClaim } from "../../../../api/kinds/claim-operation.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { type RequestSession, read } from "../../../../api/typed-requests.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import { ApiError } from "#api/api-error.ts";
+import type { OperationOrder, OperationStatus, OrderedClaim } from "#api/kinds/claim-operation.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type RequestSession, read } from "#api/typed-requests.ts";
+import { UsageError } from "#lib/errors.ts";
 import { checkPods, listPodsUsingClaims } from "../claim-pods.ts";
 import { explainRefusedHold, explainRefusedOrder, patchClaim, retryAfterConflict } from "./claim-holds.ts";
 import { type CommandWork, followOperation, UnknownOutcomeError } from "./follow-operation.ts";

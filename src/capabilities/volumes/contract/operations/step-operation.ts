@@ -1,16 +1,16 @@
 /** Reads the facts of an operation, and carries out its next step. The leader does that, or a command in its place. */
 
-import type { HoldOwner, OperationStatus } from "../../../../api/kinds/claim-operation.ts";
-import { isNodeReady, type Node, nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import { find, list, patch, type RequestSession } from "../../../../api/typed-requests.ts";
-import { boardLabel, holdAnnotation } from "../../../../api/volume-names.ts";
-import { unreachable } from "../../../../lib/assert.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import type { Stopwatch } from "../../../../lib/stopwatch.ts";
+import type { HoldOwner, OperationStatus } from "#api/kinds/claim-operation.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { find, list, patch, type RequestSession } from "#api/typed-requests.ts";
+import { boardLabel, holdAnnotation } from "#api/volume-names.ts";
+import { unreachable } from "#lib/assert.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import type { Stopwatch } from "#lib/stopwatch.ts";
 import { assignVolume, isRefusal } from "../claim-operations.ts";
 import { checkPods, deletePod, listPodsUsingClaims } from "../claim-pods.ts";
 import {

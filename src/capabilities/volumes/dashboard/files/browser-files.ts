@@ -1,9 +1,9 @@
 /** The browser's end of a claim's files: its WebSocket, its uploads and downloads, and the addresses of the pages. */
-import type { Action } from "../../../../dashboard/link/kube-api.ts";
-import { saveFile } from "../../../../dashboard/parts/save-file.ts";
-import type { Route } from "../../../../dashboard/routes.ts";
-import { session } from "../../../../dashboard/store.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import type { Action } from "#dashboard/link/kube-api.ts";
+import { saveFile } from "#dashboard/parts/save-file.ts";
+import type { Route } from "#dashboard/routes.ts";
+import { session } from "#dashboard/store.ts";
+import { UsageError } from "#lib/errors.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import { ClaimFiles, type OpenFilesSocket } from "../../contract/files/claim-files.ts";
 import { type FileEntry, filesProtocol } from "../../contract/files/file-messages.ts";

@@ -1,14 +1,14 @@
 /** One file of a claim: its facts, and an editor if it is a small text. */
 import { useState } from "preact/hooks";
-import { errorMessage, showNotice } from "../../../../dashboard/parts/actions.tsx";
-import { Ago } from "../../../../dashboard/parts/figures.tsx";
-import { TextField } from "../../../../dashboard/parts/form/fields.tsx";
-import { useDraft } from "../../../../dashboard/parts/form/use-draft.ts";
-import { Facts, Nothing } from "../../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import { formatBytes } from "../../../../dashboard/state/format-values.ts";
-import { concatenate } from "../../../../lib/byte-arrays.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import { errorMessage, showNotice } from "#dashboard/parts/actions.tsx";
+import { Ago } from "#dashboard/parts/figures.tsx";
+import { TextField } from "#dashboard/parts/form/fields.tsx";
+import { useDraft } from "#dashboard/parts/form/use-draft.ts";
+import { Facts, Nothing } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { formatBytes } from "#dashboard/state/format-values.ts";
+import { concatenate } from "#lib/byte-arrays.ts";
+import { UsageError } from "#lib/errors.ts";
 import { type ClaimFiles, FileConflictError } from "../../contract/files/claim-files.ts";
 import { type EditableText, editableBytesMax, toEditableText } from "../../contract/files/editable-text.ts";
 import type { FileEntry } from "../../contract/files/file-messages.ts";

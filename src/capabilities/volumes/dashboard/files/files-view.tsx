@@ -1,12 +1,12 @@
 /** The files of a claim: the way to the chosen folder or file, that entry, and the claim's part of the trash. */
 
 import { useState } from "preact/hooks";
-import type { KubeApi } from "../../../../dashboard/link/kube-api.ts";
-import { openRequestSession } from "../../../../dashboard/link/request-session.ts";
-import { ActionButton, useIsAllowed } from "../../../../dashboard/parts/actions.tsx";
-import { Nothing } from "../../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import { hrefOf } from "../../../../dashboard/routes.ts";
+import type { KubeApi } from "#dashboard/link/kube-api.ts";
+import { openRequestSession } from "#dashboard/link/request-session.ts";
+import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
+import { Nothing } from "#dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import type { ClaimFiles } from "../../contract/files/claim-files.ts";
 import type { FileEntry } from "../../contract/files/file-messages.ts";

@@ -1,8 +1,8 @@
 /** The entries of a claim's folder, as many as one answer has. */
-import { Ago } from "../../../../dashboard/parts/figures.tsx";
-import { Nothing } from "../../../../dashboard/parts/page.tsx";
-import { hrefOf } from "../../../../dashboard/routes.ts";
-import { formatBytes } from "../../../../dashboard/state/format-values.ts";
+import { Ago } from "#dashboard/parts/figures.tsx";
+import { Nothing } from "#dashboard/parts/page.tsx";
+import { hrefOf } from "#dashboard/routes.ts";
+import { formatBytes } from "#dashboard/state/format-values.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import type { FileNoteOf } from "../../contract/files/file-messages.ts";
 import { filesRoute } from "./browser-files.ts";

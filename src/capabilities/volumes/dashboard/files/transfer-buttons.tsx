@@ -1,7 +1,7 @@
 /** The buttons that upload and download a claim's files. Each shows its progress, and can be cancelled. */
 import { useRef, useState } from "preact/hooks";
-import { errorMessage, showNotice } from "../../../../dashboard/parts/actions.tsx";
-import { UsageError } from "../../../../lib/errors.ts";
+import { errorMessage, showNotice } from "#dashboard/parts/actions.tsx";
+import { UsageError } from "#lib/errors.ts";
 import type { ClaimFiles } from "../../contract/files/claim-files.ts";
 import type { FileEntry } from "../../contract/files/file-messages.ts";
 import { plainNameText } from "../../contract/files/file-path.ts";

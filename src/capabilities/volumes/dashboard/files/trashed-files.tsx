@@ -1,9 +1,9 @@
 /** The files that were removed or replaced in a claim, each with the button that brings it back. */
-import { shortDuration } from "../../../../api/printing.ts";
-import { errorMessage, showNotice } from "../../../../dashboard/parts/actions.tsx";
-import { Ago } from "../../../../dashboard/parts/figures.tsx";
-import { useAnswer } from "../../../../dashboard/parts/use-answer.tsx";
-import { formatBytes } from "../../../../dashboard/state/format-values.ts";
+import { shortDuration } from "#api/printing.ts";
+import { errorMessage, showNotice } from "#dashboard/parts/actions.tsx";
+import { Ago } from "#dashboard/parts/figures.tsx";
+import { useAnswer } from "#dashboard/parts/use-answer.tsx";
+import { formatBytes } from "#dashboard/state/format-values.ts";
 import type { ClaimFiles } from "../../contract/files/claim-files.ts";
 import type { TrashedFile } from "../../contract/files/file-messages.ts";
 

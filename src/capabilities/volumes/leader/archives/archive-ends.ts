@@ -1,5 +1,5 @@
 /** The source and the sink of an archive transfer. */
-import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../../protocol/board-stream.ts";
+import { type BoardStream, BoardStreamError, type BoardStreams } from "#protocol/board-stream.ts";
 import { encodeNote, type NoteOf, readNotes } from "../../contract/volume-copy.ts";
 
 export interface ArchiveSource {

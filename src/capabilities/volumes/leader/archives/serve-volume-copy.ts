@@ -1,18 +1,18 @@
 /** Transfers a volume's archive between boards, or between a board and the client (`contract/volume-copy.ts`). */
 
-import { ApiError } from "../../../../api/api-error.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { shareRights } from "../../../../apiserver/operations/namespace-share.ts";
-import { toApiError } from "../../../../apiserver/streams/board-refusal.ts";
-import { LinkClosedError } from "../../../../apiserver/streams/byte-link.ts";
-import type { PluginStream } from "../../../../apiserver/streams/plugin-stream.ts";
-import type { StreamSources, Upgrade } from "../../../../apiserver/streams/upgrade.ts";
-import { acceptWebSocket } from "../../../../apiserver/streams/websocket/accept-websocket.ts";
-import type { Clock } from "../../../../lib/clock.ts";
-import { messageOf } from "../../../../lib/errors.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { shareRights } from "#apiserver/operations/namespace-share.ts";
+import { toApiError } from "#apiserver/streams/board-refusal.ts";
+import { LinkClosedError } from "#apiserver/streams/byte-link.ts";
+import type { PluginStream } from "#apiserver/streams/plugin-stream.ts";
+import type { StreamSources, Upgrade } from "#apiserver/streams/upgrade.ts";
+import { acceptWebSocket } from "#apiserver/streams/websocket/accept-websocket.ts";
+import type { Clock } from "#lib/clock.ts";
+import { messageOf } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
 import { type VolumeNote, volumeNoteSchema } from "../../contract/volume-copy.ts";
 import { TransferSocket } from "../transfer-socket.ts";
 import { foreignVolumeError, servesAnyClaim } from "../volume-share.ts";

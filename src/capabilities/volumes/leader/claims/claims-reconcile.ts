@@ -1,23 +1,20 @@
 /** Binds PersistentVolumeClaims to volumes, and protects claims that pods use from deletion. */
 
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { dataSourceOf } from "../../../../api/rules/volumes/data-source.ts";
-import { hasSameFolders } from "../../../../api/rules/volumes/former-folders.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { indexByClaimKey } from "../../../../controllers/indexes.ts";
-import { unreachable } from "../../../../lib/assert.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { dataSourceOf } from "#api/rules/volumes/data-source.ts";
+import { hasSameFolders } from "#api/rules/volumes/former-folders.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { indexByClaimKey } from "#controllers/indexes.ts";
+import { unreachable } from "#lib/assert.ts";
 import type { BackupReader } from "../../contract/volume-additions.ts";
 import { claimMetadataAnnotation } from "../../contract/volume-origin.ts";
 import { bindCompletedAnnotation, boundByControllerAnnotation, claimProtectionFinalizer } from "./names.ts";

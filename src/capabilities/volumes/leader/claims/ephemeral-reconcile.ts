@@ -1,16 +1,13 @@
 /** Creates the claims of pods' ephemeral volumes. The garbage collector deletes them with their pods. */
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../../api/kinds/pod-state.ts";
-import type { Volume } from "../../../../api/kinds/volume.ts";
-import { claimOfVolume } from "../../../../api/pod-claims.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController } from "../../../../client/define-controller.ts";
-import { isAlreadyExists } from "../../../../client/refusal.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { claimOfVolume } from "#api/pod-claims.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController } from "#client/define-controller.ts";
+import { isAlreadyExists } from "#client/refusal.ts";
 
 export function ephemeralClaimsController(context: ControllerContext): Controller {
   const { client, informers } = context;

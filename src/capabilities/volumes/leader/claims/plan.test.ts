@@ -1,16 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import {
-  makeClaim,
-  makeNode,
-  makePod,
-  makeStorageClass,
-  makeVolume,
-} from "../../../../../test/support/client/objects.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "#test/support/client/objects.ts";
 import { buildEphemeralClaims } from "./ephemeral-reconcile.ts";
 import { type ClaimStep, planClaim, planVolume } from "./plan.ts";
 

@@ -1,36 +1,27 @@
 /** Decides the next step for a claim or volume. Each is one write, so a new leader can continue after any. */
 
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
-import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
-import { dataSourceOf } from "../../../../api/rules/volumes/data-source.ts";
-import {
-  explainUnknownFolders,
-  formerFolderOfNamespace,
-  hasFormerFolders,
-} from "../../../../api/rules/volumes/former-folders.ts";
-import { isTiedByUse, listUsedBoards } from "../../../../api/rules/volumes/host-path-boards.ts";
-import {
-  diskBytes,
-  findBestVolume,
-  isReservedFor,
-  storageBytes,
-} from "../../../../api/rules/volumes/matching-volume.ts";
-import { perBoardVolumeOf } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { boardsWithData, reclaimActionOf } from "../../../../api/rules/volumes/reclaiming.ts";
-import { missingStorageClassMessage, storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { dataSourceOf } from "#api/rules/volumes/data-source.ts";
+import { explainUnknownFolders, formerFolderOfNamespace, hasFormerFolders } from "#api/rules/volumes/former-folders.ts";
+import { isTiedByUse, listUsedBoards } from "#api/rules/volumes/host-path-boards.ts";
+import { diskBytes, findBestVolume, isReservedFor, storageBytes } from "#api/rules/volumes/matching-volume.ts";
+import { perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
+import { boardsWithData, reclaimActionOf } from "#api/rules/volumes/reclaiming.ts";
+import { missingStorageClassMessage, storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
 import {
   boardLabel,
   localProvisioner,
   localVolumeFinalizer,
   selectedNodeAnnotation,
   usedOnAnnotation,
-} from "../../../../api/volume-names.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+} from "#api/volume-names.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { buildLocalVolume, findStorageClassProblem } from "../../contract/local-volume.ts";
 import { createdAnnotation } from "../../contract/volume-names.ts";
 import { claimMetadataAnnotation, serializeClaimMetadata } from "../../contract/volume-origin.ts";

@@ -1,20 +1,20 @@
 /** Updates the phases of volumes, and releases or deletes volumes whose claims are gone. */
 
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { hasMountedVolumes } from "../../../../api/rules/volumes/host-path-boards.ts";
-import { boardsWithData } from "../../../../api/rules/volumes/reclaiming.ts";
-import { boardLabel, usedOnAnnotation } from "../../../../api/volume-names.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { indexByClaimKey } from "../../../../controllers/indexes.ts";
-import { unreachable } from "../../../../lib/assert.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { hasMountedVolumes } from "#api/rules/volumes/host-path-boards.ts";
+import { boardsWithData } from "#api/rules/volumes/reclaiming.ts";
+import { boardLabel, usedOnAnnotation } from "#api/volume-names.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { indexByClaimKey } from "#controllers/indexes.ts";
+import { unreachable } from "#lib/assert.ts";
 import { planVolume } from "./plan.ts";
 
 export function volumesController(context: ControllerContext): Controller {

@@ -1,7 +1,7 @@
 /** Computes a claim's condition: the maximum age of its copies, or their problem. Pure. */
 
-import { formatTime } from "../../../../api/meta/time.ts";
-import { shortDuration } from "../../../../api/printing.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { shortDuration } from "#api/printing.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import { type CopyPlan, describeWaitForStandby, staleAfterMs, unreadablePlanText } from "../../contract/copy-plan.ts";
 import { unreadableReportText } from "../../contract/copy-report.ts";

@@ -1,13 +1,13 @@
 /** Adds to each board's slice the volumes of which the board has a copy, and the order of a search for data. */
 
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { formerFoldersAnnotation } from "../../../../api/rules/volumes/former-folders.ts";
-import { buildReducedObject } from "../../../../boards/fleet-part/reductions.ts";
-import { volumeForBoard } from "../../../../boards/slice/reductions.ts";
-import type { SliceExtension } from "../../../../boards/slice-extension.ts";
-import { oldAndNewObjects } from "../../../../client/define-controller.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { formerFoldersAnnotation } from "#api/rules/volumes/former-folders.ts";
+import { buildReducedObject } from "#boards/fleet-part/reductions.ts";
+import { volumeForBoard } from "#boards/slice/reductions.ts";
+import type { SliceExtension } from "#boards/slice-extension.ts";
+import { oldAndNewObjects } from "#client/define-controller.ts";
 import { getCopyPlan, hasUnreadablePlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
 import { readCopyReports } from "../../contract/copy-report.ts";
 import { findSearchOrder, isSearched } from "../../contract/search-order.ts";

@@ -1,19 +1,19 @@
 /** Reads the facts about a volume's copies from the fleet's objects. Pure. */
 
-import { lacksFeature } from "../../../../api/declared-features.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
-import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
-import { isMoveUnderWay } from "../../../../api/kinds/volume-move.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { claimsOfPod } from "../../../../api/pod-claims.ts";
-import type { ClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
-import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import { boardLabel, holdAnnotation } from "../../../../api/volume-names.ts";
+import { lacksFeature } from "#api/declared-features.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { isMoveUnderWay } from "#api/kinds/volume-move.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
+import type { ClaimTies } from "#api/rules/applications/claim-ties.ts";
+import { storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { boardLabel, holdAnnotation } from "#api/volume-names.ts";
 import { findNeededClaimNames } from "../../contract/claim-groups.ts";
 import { getCopyPlan } from "../../contract/copy-plan.ts";
 import { hasUnreadableReport, readCopyReports } from "../../contract/copy-report.ts";

@@ -1,14 +1,8 @@
 /** Single decisions, from the fleet's objects. `test/simulation/copies` has whole stories. */
 import { describe, expect, it } from "vitest";
-import {
-  makeClaim,
-  makeNode,
-  makePod,
-  makeStorageClass,
-  makeVolume,
-} from "../../../../../test/support/client/objects.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import { findClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { findClaimTies } from "#api/rules/applications/claim-ties.ts";
+import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "#test/support/client/objects.ts";
 import { type CopyPlan, copyPlanAnnotation } from "../../contract/copy-plan.ts";
 import { type CopyReport, serializeCopyReports } from "../../contract/copy-report.ts";
 import { copyReportsAnnotation } from "../../contract/volume-names.ts";

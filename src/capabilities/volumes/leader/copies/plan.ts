@@ -4,8 +4,8 @@
  * them.
  */
 
-import { formatTime } from "../../../../api/meta/time.ts";
-import { unreachable } from "../../../../lib/assert.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { unreachable } from "#lib/assert.ts";
 import { type CopyPlan, createInitialPlan, type FormerBoard, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forMove, isVerified } from "../../contract/copy-verification.ts";
 import { isMoveReason } from "../../contract/operations/released-holds.ts";

@@ -1,16 +1,16 @@
 /** The planner as a real voter runs it. */
 
 import { expect, it, onTestFinished } from "vitest";
-import { SmallFleet } from "../../../../../test/support/boards/small-fleet.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
-import { boardLabel, localVolumeFinalizer } from "../../../../api/volume-names.ts";
-import { informerSource } from "../../../../boards/slice/informer-source.ts";
-import { planSlice } from "../../../../boards/slice/plan.ts";
-import { SharedInformers } from "../../../../client/shared-informers.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { boardLabel, localVolumeFinalizer } from "#api/volume-names.ts";
+import { informerSource } from "#boards/slice/informer-source.ts";
+import { planSlice } from "#boards/slice/plan.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 import {
   type CopyPlan,
   copyPlanAnnotation,

@@ -1,31 +1,28 @@
 /** Updates each volume's copy plan, deletes pods that have lost their volume, and sets the claim's condition. */
 
-import { isNodeReady, nodeResource } from "../../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
-import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
-import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { findGroup } from "../../../../api/rules/applications/application-ref.ts";
-import { mayTieClaims } from "../../../../api/rules/applications/claim-ties.ts";
-import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
-import { boardLabel, localVolumeFinalizer } from "../../../../api/volume-names.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, oldAndNewObjects, watch } from "../../../../client/define-controller.ts";
-import { endPod } from "../../../../client/end-pod.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { AwayBoards } from "../../../../controllers/away-boards.ts";
-import { cacheClaimTies, templateResources } from "../../../../controllers/cached-claim-ties.ts";
-import { indexByClaimKey } from "../../../../controllers/indexes.ts";
-import { StatusWriter } from "../../../../controllers/status-writer.ts";
-import { canonicalJson } from "../../../../lib/canonical-json.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import { findCondition, withCondition } from "#api/meta/condition.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { mayTieClaims } from "#api/rules/applications/claim-ties.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { boardLabel, localVolumeFinalizer } from "#api/volume-names.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, oldAndNewObjects, watch } from "#client/define-controller.ts";
+import { endPod } from "#client/end-pod.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { AwayBoards } from "#controllers/away-boards.ts";
+import { cacheClaimTies, templateResources } from "#controllers/cached-claim-ties.ts";
+import { indexByClaimKey } from "#controllers/indexes.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
 import {
   type CopyPlan,
   copyPlanAnnotation,

@@ -1,8 +1,8 @@
 /** The real controllers' decisions for a copied claim on b3, from the boards' reports. */
 import { expect, it } from "vitest";
-import { makeClaim, makeNode, makeVolume } from "../../../../../test/support/client/objects.ts";
-import type { Position } from "../../../../api/kinds/data-position.ts";
-import { findClaimTies } from "../../../../api/rules/applications/claim-ties.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import { findClaimTies } from "#api/rules/applications/claim-ties.ts";
+import { makeClaim, makeNode, makeVolume } from "#test/support/client/objects.ts";
 import { copyPlanOrder, createInitialPlan } from "../../contract/copy-plan.ts";
 import { type CopyReport, serializeCopyReports } from "../../contract/copy-report.ts";
 import { listDataInstances } from "../../contract/data-instances.ts";

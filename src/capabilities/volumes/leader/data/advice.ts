@@ -1,8 +1,8 @@
 /** Says on a claim why its volume lacks the newest data, and which command continues with the best that is known. Pure. */
 
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { ownBoardLabel, ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { holdAnnotation } from "../../../../api/volume-names.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { ownBoardLabel, ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import {
   behindReasons,

@@ -1,12 +1,6 @@
 import { expect, it } from "vitest";
-import {
-  makeClaim,
-  makeNode,
-  makePod,
-  makeStorageClass,
-  makeVolume,
-} from "../../../../../test/support/client/objects.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "#test/support/client/objects.ts";
 import { listDataInstances } from "../../contract/data-instances.ts";
 import { type VolumeReport, volumeReportOf } from "../../contract/volume-report.ts";
 import { computeDataCondition } from "./advice.ts";

@@ -1,12 +1,12 @@
 /** Decides what the fleet records of a volume's directory: that it exists, and how far its data has got. Pure. */
-import type { Position } from "../../../../api/kinds/data-position.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { isPodFinished } from "../../../../api/kinds/pod-state.ts";
-import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
-import { controllerOf } from "../../../../api/meta/owner.ts";
-import { claimsOfPod } from "../../../../api/pod-claims.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished } from "#api/kinds/pod-state.ts";
+import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { claimsOfPod } from "#api/pod-claims.ts";
 import type { DataInstance } from "../../contract/data-instances.ts";
 import { readHold } from "../../contract/operations/released-holds.ts";
 import { byProgress, comparePositions, isAhead, mayReplace } from "../../contract/position.ts";

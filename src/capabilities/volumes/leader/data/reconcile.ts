@@ -1,28 +1,25 @@
 /** Records on each provisioned volume how far its data has got, and reports missing or older data on the claim. */
 
-import { lacksFeature } from "../../../../api/declared-features.ts";
-import { isNodeReady, type Node, nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
-import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { boardReplaced } from "../../../../api/rules/scheduling/board-taints.ts";
-import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { indexByClaimKey } from "../../../../controllers/indexes.ts";
-import { StatusWriter } from "../../../../controllers/status-writer.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { lacksFeature } from "#api/declared-features.ts";
+import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import { findCondition, withCondition } from "#api/meta/condition.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { boardReplaced } from "#api/rules/scheduling/board-taints.ts";
+import { storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { indexByClaimKey } from "#controllers/indexes.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { readCopyReports } from "../../contract/copy-report.ts";
 import { listDataInstances } from "../../contract/data-instances.ts";
 import type { BackupReader } from "../../contract/volume-additions.ts";

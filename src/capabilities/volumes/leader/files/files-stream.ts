@@ -1,6 +1,6 @@
 /** The stream for a claim's files. Its code is loaded with the first request. */
-import type { ResourceAttributes } from "../../../../apiserver/authorization/request-attributes.ts";
-import type { PluginStream } from "../../../../apiserver/streams/plugin-stream.ts";
+import type { ResourceAttributes } from "#apiserver/authorization/request-attributes.ts";
+import type { PluginStream } from "#apiserver/streams/plugin-stream.ts";
 import { filesPath } from "../../contract/files/file-messages.ts";
 
 export const filesStream: PluginStream = {

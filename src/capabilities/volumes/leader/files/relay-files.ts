@@ -1,20 +1,20 @@
 /** Passes a request for a claim's files, and its content, between the client and the claim's board. */
-import { ApiError } from "../../../../api/api-error.ts";
-import { firstReleases, lacksFeature } from "../../../../api/declared-features.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { explainUnboundClaim, volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import { httpStatus, ignoreStatus } from "../../../../api/send-request.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import type { FleetObjects } from "../../../../apiserver/streams/fleet-objects.ts";
-import type { StreamSources, Upgrade } from "../../../../apiserver/streams/upgrade.ts";
-import { acceptWebSocket } from "../../../../apiserver/streams/websocket/accept-websocket.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
-import { type BoardStream, BoardStreamError } from "../../../../protocol/board-stream.ts";
-import { encodeJsonLine, readJsonLines } from "../../../../protocol/json-lines.ts";
+import { ApiError } from "#api/api-error.ts";
+import { firstReleases, lacksFeature } from "#api/declared-features.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { explainUnboundClaim, volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { FleetObjects } from "#apiserver/streams/fleet-objects.ts";
+import type { StreamSources, Upgrade } from "#apiserver/streams/upgrade.ts";
+import { acceptWebSocket } from "#apiserver/streams/websocket/accept-websocket.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { type BoardStream, BoardStreamError } from "#protocol/board-stream.ts";
+import { encodeJsonLine, readJsonLines } from "#protocol/json-lines.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
 import { explainBusyVolume } from "../../contract/files/busy-volume.ts";
 import {

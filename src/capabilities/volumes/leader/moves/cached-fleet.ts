@@ -1,15 +1,15 @@
 /** The leader's view of the objects from which drains and moves are planned. */
-import { jobResource } from "../../../../api/kinds/batch/job.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
-import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import type { Resource } from "../../../../api/resource.ts";
-import { workloadResources } from "../../../../api/rules/workload-kinds.ts";
-import type { ListOptions } from "../../../../client/api-client.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import type { Resource } from "#api/resource.ts";
+import { workloadResources } from "#api/rules/workload-kinds.ts";
+import type { ListOptions } from "#client/api-client.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
 import type { FleetState } from "../../contract/moves/fleet-state.ts";
 
 export interface CachedFleet {

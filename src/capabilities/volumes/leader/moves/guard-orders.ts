@@ -1,15 +1,11 @@
 /** The leader carries out orders with all rights, so whoever gives one needs the rights for each of its steps. */
-import { ApiError } from "../../../../api/api-error.ts";
-import { isNode, isVolume } from "../../../../api/kinds/kind-guards.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type {
-  AdmissionContext,
-  MutatingStep,
-  ObjectAdmissionRequest,
-} from "../../../../apiserver/admission/admission.ts";
-import { hasRight, type Right } from "../../../../apiserver/admission/has-right.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { isNode, isVolume } from "#api/kinds/kind-guards.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { AdmissionContext, MutatingStep, ObjectAdmissionRequest } from "#apiserver/admission/admission.ts";
+import { hasRight, type Right } from "#apiserver/admission/has-right.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { volumesPath } from "../../contract/volume-copy.ts";
 
 /** A new object loses its order: it comes from a saved manifest, and the order is of another time. */

@@ -1,15 +1,15 @@
 /** `bramble drain`, `volume move` and `boards remove` against a leader that carries out their orders. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { Loose } from "../../../../../test/support/apiserver/test-api.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { Interruption } from "#lib/errors.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
 import {
   claimsPath,
   MovingFleet,
   podsPath,
   volumesPath,
-} from "../../../../../test/support/capabilities/volumes/leader/moving-fleet.ts";
-import { ownFeatures } from "../../../../api/declared-features.ts";
-import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
-import { Interruption } from "../../../../lib/errors.ts";
+} from "#test/support/capabilities/volumes/leader/moving-fleet.ts";
 import { copyPlanOrder, createInitialPlan } from "../../contract/copy-plan.ts";
 
 const b1 = "/api/v1/nodes/b1";

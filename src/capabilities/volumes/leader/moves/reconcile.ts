@@ -1,21 +1,21 @@
 /** The controllers that carry out the orders for drains and moves. */
 
-import { type Node, nodeResource } from "../../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { isMoveUnderWay } from "../../../../api/kinds/volume-move.ts";
-import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, oldAndNewObjects, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { StatusWriter } from "../../../../controllers/status-writer.ts";
-import { Interruption } from "../../../../lib/errors.ts";
-import { Stopwatch } from "../../../../lib/stopwatch.ts";
-import type { BoardStreams } from "../../../../protocol/board-stream.ts";
+import { type Node, nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { isMoveUnderWay } from "#api/kinds/volume-move.ts";
+import { findCondition, withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, oldAndNewObjects, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
+import { Interruption } from "#lib/errors.ts";
+import { Stopwatch } from "#lib/stopwatch.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import { callOffMoves } from "../../contract/moves/plan-drain.ts";
 import { stepDrain } from "../../contract/moves/step-drain.ts";
 import { stepMove } from "../../contract/moves/step-move.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { TestApi } from "../../../../../test/support/apiserver/test-api.ts";
+import { TestApi } from "#test/support/apiserver/test-api.ts";
 import { buildHoldPatch } from "../../contract/operations/claim-holds.ts";
 
 it("kubectl replace with an earlier export of a claim keeps a hold that has an owner", async () => {

@@ -1,19 +1,15 @@
 /** Admits the orders for operations on claims, and keeps the owner of a hold with its annotation. */
 
-import { ApiError } from "../../../../api/api-error.ts";
-import { type HoldOwner, hasOperationEnded, type OperationOrder } from "../../../../api/kinds/claim-operation.ts";
-import { isClaim } from "../../../../api/kinds/kind-guards.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { explainOtherBoard } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { holdAnnotation } from "../../../../api/volume-names.ts";
-import { isWithinNamespace } from "../../../../api/within-namespace.ts";
-import type {
-  AdmissionContext,
-  MutatingStep,
-  ObjectAdmissionRequest,
-} from "../../../../apiserver/admission/admission.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
+import { ApiError } from "#api/api-error.ts";
+import { type HoldOwner, hasOperationEnded, type OperationOrder } from "#api/kinds/claim-operation.ts";
+import { isClaim } from "#api/kinds/kind-guards.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { explainOtherBoard } from "#api/rules/volumes/per-board-claims.ts";
+import { holdAnnotation } from "#api/volume-names.ts";
+import { isWithinNamespace } from "#api/within-namespace.ts";
+import type { AdmissionContext, MutatingStep, ObjectAdmissionRequest } from "#apiserver/admission/admission.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { explainRefusedOrder } from "../../contract/operations/claim-holds.ts";
 import { readHold } from "../../contract/operations/released-holds.ts";
 import { maySendArchives, requireRights, rightsToStopPods } from "../moves/guard-orders.ts";

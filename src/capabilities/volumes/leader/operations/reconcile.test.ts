@@ -1,14 +1,14 @@
 /** Saves and restores against a leader that carries out their orders. The test answers for the board's directories. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { Loose } from "../../../../../test/support/apiserver/test-api.ts";
+import { Interruption } from "#lib/errors.ts";
+import type { Loose } from "#test/support/apiserver/test-api.ts";
 import {
   claimsPath,
   MovingFleet,
   podsPath,
   volumesPath,
-} from "../../../../../test/support/capabilities/volumes/leader/moving-fleet.ts";
-import type { Trial } from "../../../../../test/support/cli/bramble-command.ts";
-import { Interruption } from "../../../../lib/errors.ts";
+} from "#test/support/capabilities/volumes/leader/moving-fleet.ts";
+import type { Trial } from "#test/support/cli/bramble-command.ts";
 import type { ArchiveRequest } from "../../contract/archive-transfer.ts";
 import { findHaltedOperationTrouble } from "../telemetry/data-troubles.ts";
 

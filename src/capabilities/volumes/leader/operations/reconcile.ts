@@ -1,26 +1,23 @@
 /** The controller that carries out the operations on claims (`docs/design/claim-operations.md`). */
 
-import { hasOperationEnded, type OperationOrder, type OperationStatus } from "../../../../api/kinds/claim-operation.ts";
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import {
-  type PersistentVolumeClaim,
-  persistentVolumeClaimResource,
-} from "../../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, oldAndNewObjects, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { isConflict } from "../../../../client/refusal.ts";
-import { StatusWriter } from "../../../../controllers/status-writer.ts";
-import { messageOf, UsageError } from "../../../../lib/errors.ts";
-import { sameJson } from "../../../../lib/same-json.ts";
-import { Stopwatch } from "../../../../lib/stopwatch.ts";
-import type { BoardStreams } from "../../../../protocol/board-stream.ts";
+import { hasOperationEnded, type OperationOrder, type OperationStatus } from "#api/kinds/claim-operation.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { findCondition, withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, oldAndNewObjects, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { isConflict } from "#client/refusal.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
+import { messageOf, UsageError } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
+import { Stopwatch } from "#lib/stopwatch.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import { removeOldDirectory } from "../../contract/archive-transfer.ts";
 import { retryUntilReady } from "../../contract/claim-operations.ts";
 import { patchClaim, writeHold } from "../../contract/operations/claim-holds.ts";

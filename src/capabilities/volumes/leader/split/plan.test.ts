@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { makeClaim, makeNode, makePod, makeVolume } from "../../../../../test/support/client/objects.ts";
-import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { makeClaim, makeNode, makePod, makeVolume } from "#test/support/client/objects.ts";
 import { describeSplit, type SplitFacts } from "./plan.ts";
 
 const podOn = (nodeName: string, metadata = {}) =>

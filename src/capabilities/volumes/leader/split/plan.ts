@@ -1,12 +1,12 @@
 /** Finds claims whose pods have written to directories on several boards, and words the remedy. Pure. */
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import type { Pod } from "../../../../api/kinds/pod.ts";
-import { matchesNodeSelector } from "../../../../api/rules/scheduling/node-selector.ts";
-import { isUnplacedHostPath, listUsedBoards, usesEachBoard } from "../../../../api/rules/volumes/host-path-boards.ts";
-import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
-import { boardLabel, holdAnnotation } from "../../../../api/volume-names.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { matchesNodeSelector } from "#api/rules/scheduling/node-selector.ts";
+import { isUnplacedHostPath, listUsedBoards, usesEachBoard } from "#api/rules/volumes/host-path-boards.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { boardLabel, holdAnnotation } from "#api/volume-names.ts";
 import { getCopyPlan } from "../../contract/copy-plan.ts";
 import { volumeReportOf } from "../../contract/volume-report.ts";
 

@@ -1,18 +1,18 @@
 /** Tells a claim that it has directories on several boards. */
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../../../api/kinds/pod.ts";
-import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
-import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, watch } from "../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../client/object-cache.ts";
-import { indexByClaimKey } from "../../../../controllers/indexes.ts";
-import { StatusWriter } from "../../../../controllers/status-writer.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { findCondition, withCondition } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { indexByClaimKey } from "#controllers/indexes.ts";
+import { StatusWriter } from "#controllers/status-writer.ts";
 import { splitCondition, volumeReportAnnotation } from "../../contract/volume-names.ts";
 import { describeSplit } from "./plan.ts";
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { makeNode, makeVolume } from "../../../../../test/support/client/objects.ts";
-import type { Node } from "../../../../api/kinds/node.ts";
-import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
-import { listLosses } from "../../../../protocol/telemetry/data-losses.ts";
+import type { Node } from "#api/kinds/node.ts";
+import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
+import { listLosses } from "#protocol/telemetry/data-losses.ts";
+import { makeNode, makeVolume } from "#test/support/client/objects.ts";
 import { listBoardDirectories } from "./board-directories.ts";
 import { findUnclaimedVolumeTrouble } from "./unclaimed-volumes.ts";
 

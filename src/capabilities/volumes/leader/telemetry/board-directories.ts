@@ -1,11 +1,11 @@
 /** Lists each board's directories that are not the volume of a claim, and judges whether their data exists elsewhere. Pure. */
-import type { Position } from "../../../../api/kinds/data-position.ts";
-import { isNodeReady, type Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import { matchesNodeSelector } from "../../../../api/rules/scheduling/node-selector.ts";
-import { boardsWithData } from "../../../../api/rules/volumes/reclaiming.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import type { DirectoryOverview } from "../../../../protocol/telemetry/overview.ts";
+import type { Position } from "#api/kinds/data-position.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { matchesNodeSelector } from "#api/rules/scheduling/node-selector.ts";
+import { boardsWithData } from "#api/rules/volumes/reclaiming.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { DirectoryOverview } from "#protocol/telemetry/overview.ts";
 import { readCopyReports } from "../../contract/copy-report.ts";
 import { copyPrefix } from "../../contract/directory-names.ts";
 import { describeDirectory } from "../../contract/directory-subject.ts";

@@ -1,13 +1,13 @@
 /** The copies of a claim in its topic, in `attention` and in the overview, from an API server in this process. */
 import { afterEach, expect, it } from "vitest";
-import { administrator, TestApi } from "../../../../../test/support/apiserver/test-api.ts";
-import { makeClaim } from "../../../../../test/support/client/objects.ts";
-import { runtimeTimeZone } from "../../../../api/rules/cron-job/time-zone.ts";
-import { ApiClient } from "../../../../client/api-client.ts";
-import { SharedInformers } from "../../../../client/shared-informers.ts";
-import { silentLogger } from "../../../../lib/logger.ts";
-import { seededRandom } from "../../../../lib/random.ts";
-import { Telemetry } from "../../../../telemetry/telemetry.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { Telemetry } from "#telemetry/telemetry.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { makeClaim } from "#test/support/client/objects.ts";
 import { volumesTelemetry } from "./volumes-telemetry.ts";
 
 const ending = new AbortController();

@@ -1,8 +1,8 @@
 /** The copies of a claim: which boards keep them, from the volume's plan, and how old they are, from these boards. */
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { CopyAge } from "../../../../protocol/telemetry/carriers.ts";
-import type { ClaimCopy } from "../../../../protocol/telemetry/workload-telemetry.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { CopyAge } from "#protocol/telemetry/carriers.ts";
+import type { ClaimCopy } from "#protocol/telemetry/workload-telemetry.ts";
 import { getCopyPlan } from "../../contract/copy-plan.ts";
 import { readCopyReports } from "../../contract/copy-report.ts";
 

@@ -1,9 +1,9 @@
 /** Claims whose copies are missing or stale, and data that was put aside. Pure. */
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { findCondition, isConditionTrue } from "../../../../api/meta/condition.ts";
-import { parseTime } from "../../../../api/meta/time.ts";
-import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
+import { parseTime } from "#api/meta/time.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
 import { getCopyPlan } from "../../contract/copy-plan.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
 import { asideOfAnnotation, dataMissingCondition } from "../../contract/volume-names.ts";

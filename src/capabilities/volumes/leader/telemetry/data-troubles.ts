@@ -1,13 +1,13 @@
 /** Claims whose data is missing, behind, on several boards or out of space, and data that no volume names. Pure. */
 
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
-import { findCondition } from "../../../../api/meta/condition.ts";
-import { ownBoardOf } from "../../../../api/rules/volumes/per-board-claims.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import type { MeasuredClaim } from "../../../../telemetry/attention/plan.ts";
-import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { MeasuredClaim } from "#telemetry/attention/plan.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
 import { formatCommandToUse, isDataBehind, listDataInstances } from "../../contract/data-instances.ts";
 import { comparePositions } from "../../contract/position.ts";

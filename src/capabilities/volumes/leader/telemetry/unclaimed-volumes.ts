@@ -1,9 +1,9 @@
 /** Retained volumes whose claims were deleted: they use space until an administrator removes them. Pure. */
-import type { Node } from "../../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import { ownValue } from "../../../../lib/own-value.ts";
-import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import { ownValue } from "#lib/own-value.ts";
+import type { Trouble } from "#telemetry/attention/trouble.ts";
 import { volumeReportOf } from "../../contract/volume-report.ts";
 
 export function findUnclaimedVolumeTrouble(

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { makeClaim, makeNode } from "../../../../../test/support/client/objects.ts";
-import { now, nowMs, summary } from "../../../../../test/support/telemetry/sample-troubles.ts";
-import { persistentVolumeSchema } from "../../../../api/kinds/persistent-volume.ts";
-import { type AttentionPlan, planAttention, type TroubleView } from "../../../../telemetry/attention/plan.ts";
+import { persistentVolumeSchema } from "#api/kinds/persistent-volume.ts";
+import { type AttentionPlan, planAttention, type TroubleView } from "#telemetry/attention/plan.ts";
+import { makeClaim, makeNode } from "#test/support/client/objects.ts";
+import { now, nowMs, summary } from "#test/support/telemetry/sample-troubles.ts";
 import { volumeTroubles } from "./volumes-telemetry.ts";
 
 function look(view: Partial<TroubleView>, before: AttentionPlan["attentions"] = new Map()) {

@@ -1,13 +1,13 @@
 /** Adds the copies of claims to their topics, and reports the problems of volumes and claims. */
 
-import { nodeResource } from "../../../../api/kinds/node.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
-import { isConditionTrue } from "../../../../api/meta/condition.ts";
-import { formatTime } from "../../../../api/meta/time.ts";
-import { epochMs } from "../../../../lib/dates.ts";
-import { boardTroubleId, type TroubleSource } from "../../../../telemetry/attention/plan.ts";
-import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
-import { isOfflineIn } from "../../../../telemetry/topics/fleet-view.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { formatTime } from "#api/meta/time.ts";
+import { epochMs } from "#lib/dates.ts";
+import { boardTroubleId, type TroubleSource } from "#telemetry/attention/plan.ts";
+import type { TelemetryExtension } from "#telemetry/extension.ts";
+import { isOfflineIn } from "#telemetry/topics/fleet-view.ts";
 import { isDataBehind } from "../../contract/data-instances.ts";
 import { dataMissingCondition } from "../../contract/volume-names.ts";
 import { listBoardDirectories } from "./board-directories.ts";

@@ -3,11 +3,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { zstdCompressSync } from "node:zlib";
 import { expect, it } from "vitest";
-import {
-  copyFixture,
-  describeTree,
-} from "../../../../../test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
-import { VirtualClock } from "../../../../../test/support/lib/virtual-clock.ts";
+import { copyFixture, describeTree } from "#test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { MessageWriter } from "../../board/transfer/frames.ts";
 import type { Message } from "../../board/transfer/messages.ts";
 import type { CopyLink } from "../../board/transfer/ports.ts";

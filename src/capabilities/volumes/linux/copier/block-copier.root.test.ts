@@ -5,13 +5,13 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { runCommand } from "#platform/host/run-command.ts";
 import {
   copyFixture,
   laterClock,
   noise,
   overwrite,
-} from "../../../../../test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
-import { runCommand } from "../../../../platform/host/run-command.ts";
+} from "#test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
 
 /** `options` are those of mkfs.ext4, or "tmpfs". */
 async function mountDisk(...options: readonly string[]): Promise<string> {

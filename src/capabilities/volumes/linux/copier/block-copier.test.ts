@@ -1,6 +1,9 @@
 import { appendFileSync, existsSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import type { Clock } from "#lib/clock.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 import {
   copyFixture,
   describeTree,
@@ -8,11 +11,8 @@ import {
   noise,
   overwrite,
   steadyClock,
-} from "../../../../../test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
-import { tryCopy } from "../../../../../test/support/capabilities/volumes/linux/copier/loopback-copy.ts";
-import type { Clock } from "../../../../lib/clock.ts";
-import { fleetDate } from "../../../../lib/dates.ts";
-import { runCommand } from "../../../../platform/host/run-command.ts";
+} from "#test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
+import { tryCopy } from "#test/support/capabilities/volumes/linux/copier/loopback-copy.ts";
 import type { CopyLink } from "../../board/transfer/ports.ts";
 import type { WhilePaused } from "../../contract/volume-access.ts";
 

@@ -2,11 +2,11 @@
 // biome-ignore lint/style/noRestrictedImports: removes only scratch files
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { Clock } from "../../../../lib/clock.ts";
-import { withDiskRemedy } from "../../../../lib/disk-faults.ts";
-import { hasErrorCode } from "../../../../lib/errors.ts";
-import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
-import { bufferCollector } from "../../../../platform/host/heap-tuning.ts";
+import type { Clock } from "#lib/clock.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
+import { hasErrorCode } from "#lib/errors.ts";
+import { KeyedMutex } from "#lib/keyed-mutex.ts";
+import { bufferCollector } from "#platform/host/heap-tuning.ts";
 import { Channel } from "../../board/transfer/channel.ts";
 import { CopyError } from "../../board/transfer/copy-error.ts";
 import type {

@@ -1,10 +1,10 @@
 /** File operations for copies: stores the board's records of them, and renames or trashes whole directories. */
 import { readdir, readFile, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { makeDirectories } from "../../../../agent/volumes/make-path.ts";
-import { pathExists } from "../../../../agent/volumes/path-exists.ts";
-import { parseJsonOrUndefined } from "../../../../lib/parse-json.ts";
-import { syncDirectory, writeDurably } from "../../../../platform/host/write-durably.ts";
+import { makeDirectories } from "#agent/volumes/make-path.ts";
+import { pathExists } from "#agent/volumes/path-exists.ts";
+import { parseJsonOrUndefined } from "#lib/parse-json.ts";
+import { syncDirectory, writeDurably } from "#platform/host/write-durably.ts";
 import type { StandbyVolumeState } from "../../board/claims-of-standbys.ts";
 import { type CopyFiles, getCompletedPromotion, momentsSchema, volumeRecordSchema } from "../../board/copies/ports.ts";
 import type { VolumeDirectories } from "../../board/volume-directories.ts";

@@ -7,9 +7,9 @@ import { readlinkSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { getSystemErrorMessage, getSystemErrorName } from "node:util";
-import { hasErrorCode, OperationalError } from "../../../../lib/errors.ts";
-import { type StartedProcess, startProcess } from "../../../../platform/host/child-process.ts";
-import { missingProgramError, searchPath } from "../../../../platform/host/run-command.ts";
+import { hasErrorCode, OperationalError } from "#lib/errors.ts";
+import { type StartedProcess, startProcess } from "#platform/host/child-process.ts";
+import { missingProgramError, searchPath } from "#platform/host/run-command.ts";
 import type { Attributes } from "../../board/transfer/messages.ts";
 
 /** The Perl program. Each request is a line with call, descriptor and arguments; each answer has errno and result. */

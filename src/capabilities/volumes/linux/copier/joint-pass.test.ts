@@ -2,9 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { copyFixture, laterClock } from "../../../../../test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
-import { linkPair } from "../../../../../test/support/capabilities/volumes/linux/copier/loopback-copy.ts";
-import { runCommand } from "../../../../platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { copyFixture, laterClock } from "#test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
+import { linkPair } from "#test/support/capabilities/volumes/linux/copier/loopback-copy.ts";
 import { JointPass } from "../../board/copies/joint-pass.ts";
 import { Moments } from "../../board/copies/moments.ts";
 import type { Moment } from "../../board/copies/ports.ts";

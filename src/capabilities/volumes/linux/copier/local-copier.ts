@@ -1,7 +1,7 @@
 /** Runs both sides of the block copier in one process, for a copy on the same board. */
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
-import type { Clock } from "../../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { LocalCopier } from "../../board/kept/ports.ts";
 import type { CopyLink } from "../../board/transfer/ports.ts";
 import { BlockCopier } from "./block-copier.ts";

@@ -1,7 +1,7 @@
 import { text } from "node:stream/consumers";
 import { expect, it } from "vitest";
-import { address, TestFleet } from "../../../../../test/support/platform/mqtt/test-fleet.ts";
-import type { TlsCredentials } from "../../../../platform/mqtt/tls-credentials.ts";
+import type { TlsCredentials } from "#platform/mqtt/tls-credentials.ts";
+import { address, TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 import { dialBoard, listenForCopies } from "./mesh-links.ts";
 
 it("links only boards of the fleet, each under the name in its certificate", async () => {

@@ -8,8 +8,8 @@ import {
   type MeshBoard,
   type MeshCaller,
   renewBoardServer,
-} from "../../../../platform/board/mesh-tls.ts";
-import type { TlsCredentials } from "../../../../platform/mqtt/tls-credentials.ts";
+} from "#platform/board/mesh-tls.ts";
+import type { TlsCredentials } from "#platform/mqtt/tls-credentials.ts";
 import type { CopyLink } from "../../board/transfer/ports.ts";
 
 export const copyPort = 10_061;

@@ -1,8 +1,8 @@
 /** Reaches the entries of a directory tree one name at a time, by descriptors, and never through a symbolic link. */
 import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
-import { descriptorPath, pathOnly } from "../../../../agent/volumes/held-path.ts";
-import { hasErrorCode, ignoreMissingPath } from "../../../../lib/errors.ts";
+import { descriptorPath, pathOnly } from "#agent/volumes/held-path.ts";
+import { hasErrorCode, ignoreMissingPath } from "#lib/errors.ts";
 
 export interface Location {
   readonly parent: FileHandle;

@@ -2,9 +2,9 @@
 import type { BigIntStats } from "node:fs";
 import { type FileHandle, opendir, rename } from "node:fs/promises";
 import { dirname } from "node:path";
-import { descriptorPath } from "../../../../agent/volumes/held-path.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { withFreedBuffers } from "../../../../platform/host/large-files.ts";
+import { descriptorPath } from "#agent/volumes/held-path.ts";
+import { UsageError } from "#lib/errors.ts";
+import { withFreedBuffers } from "#platform/host/large-files.ts";
 import type { VolumeDirectories } from "../../board/volume-directories.ts";
 import { FileConflictError } from "../../contract/files/claim-files.ts";
 import { type FileNoteOf, type FileRequestOf, noFileVersion } from "../../contract/files/file-messages.ts";

@@ -2,9 +2,9 @@
 import type { BigIntStats } from "node:fs";
 import { link, lstat, rename, unlink } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import { ignoreCodes, UsageError } from "../../../../lib/errors.ts";
-import { lifetimes } from "../../../../lib/lifetimes.ts";
-import { toOneLine } from "../../../../lib/one-line.ts";
+import { ignoreCodes, UsageError } from "#lib/errors.ts";
+import { lifetimes } from "#lib/lifetimes.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { TrashEntry } from "../../board/trash/plan.ts";
 import type { Trash } from "../../board/trash/trash.ts";
 import { trashedFilePrefix } from "../../contract/directory-names.ts";

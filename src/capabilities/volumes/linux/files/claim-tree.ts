@@ -4,10 +4,10 @@
  */
 import type { BigIntStats } from "node:fs";
 import { chmod, chown, type FileHandle, lstat, mkdir, readlink } from "node:fs/promises";
-import { descriptorPath } from "../../../../agent/volumes/held-path.ts";
-import { contentVersion } from "../../../../lib/content-version.ts";
-import { ignoreCodes, ignoreMissingPath, UsageError } from "../../../../lib/errors.ts";
-import { syncDirectory } from "../../../../platform/host/write-durably.ts";
+import { descriptorPath } from "#agent/volumes/held-path.ts";
+import { contentVersion } from "#lib/content-version.ts";
+import { ignoreCodes, ignoreMissingPath, UsageError } from "#lib/errors.ts";
+import { syncDirectory } from "#platform/host/write-durably.ts";
 import { type FileEntry, noFileVersion } from "../../contract/files/file-messages.ts";
 import { nameText, pathText } from "../../contract/files/file-path.ts";
 import { openDirectory, openEntry } from "../copier/open-tree.ts";

@@ -2,8 +2,8 @@
 import { randomBytes } from "node:crypto";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { listDirectory } from "../../../../agent/volumes/path-exists.ts";
-import { ignoreMissing } from "../../../../lib/errors.ts";
+import { listDirectory } from "#agent/volumes/path-exists.ts";
+import { ignoreMissing } from "#lib/errors.ts";
 import { incomingPrefix } from "../../contract/directory-names.ts";
 
 const prefix = `${incomingPrefix}file-`;

@@ -1,8 +1,8 @@
 /** Lists and reads the files in a claim's directory, in bounded memory. */
 import { type FileHandle, lstat, opendir } from "node:fs/promises";
-import { descriptorPath } from "../../../../agent/volumes/held-path.ts";
-import { ignoreMissingPath } from "../../../../lib/errors.ts";
-import { withFreedBuffers } from "../../../../platform/host/large-files.ts";
+import { descriptorPath } from "#agent/volumes/held-path.ts";
+import { ignoreMissingPath } from "#lib/errors.ts";
+import { withFreedBuffers } from "#platform/host/large-files.ts";
 import {
   type FileEntry,
   type FileNoteOf,

@@ -1,12 +1,12 @@
 /** Serves the stream for a claim's files on its board: content on channels 0 and 1, and notes on channel 2. */
 import { getSystemErrorMessage } from "node:util";
-import { StreamRefusal } from "../../../../agent/streams/stream-refusal.ts";
-import type { RequestOf } from "../../../../agent/streams/stream-servers.ts";
-import { diskRemedy } from "../../../../lib/disk-faults.ts";
-import { UsageError } from "../../../../lib/errors.ts";
-import { jsonAs } from "../../../../lib/parse-json.ts";
-import type { StreamEndpoint } from "../../../../protocol/board-streams/stream-endpoint.ts";
-import { encodeJsonLine, readJsonLines } from "../../../../protocol/json-lines.ts";
+import { StreamRefusal } from "#agent/streams/stream-refusal.ts";
+import type { RequestOf } from "#agent/streams/stream-servers.ts";
+import { diskRemedy } from "#lib/disk-faults.ts";
+import { UsageError } from "#lib/errors.ts";
+import { jsonAs } from "#lib/parse-json.ts";
+import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
+import { encodeJsonLine, readJsonLines } from "#protocol/json-lines.ts";
 import { FileConflictError } from "../../contract/files/claim-files.ts";
 import {
   type FileNote,

@@ -1,10 +1,10 @@
 /** The board's own checks before it serves a claim's files. It gives no more than a pod of the claim would get. */
-import type { SliceView } from "../../../../agent/slice/slice-view.ts";
-import type { RequestOf } from "../../../../agent/streams/stream-servers.ts";
-import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
-import { boardLabel } from "../../../../api/volume-names.ts";
-import type { Clock } from "../../../../lib/clock.ts";
-import { UsageError } from "../../../../lib/errors.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
+import type { RequestOf } from "#agent/streams/stream-servers.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
+import { boardLabel } from "#api/volume-names.ts";
+import type { Clock } from "#lib/clock.ts";
+import { UsageError } from "#lib/errors.ts";
 import { findProvisionedDirectory } from "../../board/own-directory.ts";
 import { judgeBeforeUse } from "../../board/positions/start-gate.ts";
 import type { VolumeDirectories } from "../../board/volume-directories.ts";

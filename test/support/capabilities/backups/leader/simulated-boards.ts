@@ -1,6 +1,6 @@
 /** Boards that carry out the jobs of backups on repositories in memory. */
 
-import { type ResticSnapshot, shortId } from "../../../../../src/capabilities/backups/contract/backup-catalogue.ts";
+import { type ResticSnapshot, shortId } from "#capabilities/backups/contract/backup-catalogue.ts";
 import {
   BackupError,
   type BackupJob,
@@ -9,9 +9,9 @@ import {
   type GroupMember,
   type JobOutcome,
   type SnapshotLabels,
-} from "../../../../../src/capabilities/backups/contract/backup-jobs.ts";
-import { encodeNote } from "../../../../../src/capabilities/volumes/contract/volume-copy.ts";
-import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../../../src/protocol/board-stream.ts";
+} from "#capabilities/backups/contract/backup-jobs.ts";
+import { encodeNote } from "#capabilities/volumes/contract/volume-copy.ts";
+import { type BoardStream, BoardStreamError, type BoardStreams } from "#protocol/board-stream.ts";
 
 export class SimulatedBoards implements BoardStreams {
   /** The snapshots of the main repository. */

@@ -1,12 +1,9 @@
 /** Converts a project that a test defines inline. */
-import type { ConvertOptions } from "../../../../../src/capabilities/compose/contract/convert/conversion.ts";
-import { convertProject } from "../../../../../src/capabilities/compose/contract/convert/convert-project.ts";
-import {
-  loadProject,
-  type ProjectRequest,
-} from "../../../../../src/capabilities/compose/contract/load/load-project.ts";
-import { formatNote } from "../../../../../src/capabilities/compose/contract/notes.ts";
-import { filesInMemory } from "../../../../../src/capabilities/compose/contract/project-files.ts";
+import type { ConvertOptions } from "#capabilities/compose/contract/convert/conversion.ts";
+import { convertProject } from "#capabilities/compose/contract/convert/convert-project.ts";
+import { loadProject, type ProjectRequest } from "#capabilities/compose/contract/load/load-project.ts";
+import { formatNote } from "#capabilities/compose/contract/notes.ts";
+import { filesInMemory } from "#capabilities/compose/contract/project-files.ts";
 
 /** By their paths from the project's folder `/srv/home`. */
 export type TestFiles = Readonly<Record<string, string | Uint8Array>>;

@@ -1,10 +1,5 @@
 /** USB serial sticks that a test plugs and unplugs. */
-import type {
-  DeviceFile,
-  DeviceFiles,
-  FoundDevice,
-  PathContent,
-} from "../../../../../src/capabilities/devices/board/ports.ts";
+import type { DeviceFile, DeviceFiles, FoundDevice, PathContent } from "#capabilities/devices/board/ports.ts";
 
 export class SimulatedDevices implements DeviceFiles {
   /** Counts the board's calls. */

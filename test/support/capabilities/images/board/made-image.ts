@@ -1,10 +1,10 @@
 /** Images of several layers for tests and benchmarks, as registries serve them and as archives. Equal inputs give equal bytes. */
 import { createCipheriv, hash } from "node:crypto";
 import { gzipSync } from "node:zlib";
-import { busyboxFiles, type ImageFile, ownArchitecture, tar } from "../../../../../scripts/write-image.ts";
-import { describeBlob, digestHex } from "../../../../../src/capabilities/images/board/bytes.ts";
-import { mediaTypes, serializeIndex } from "../../../../../src/capabilities/images/board/manifests.ts";
-import type { Blob } from "../../../../../src/capabilities/images/board/ports.ts";
+import { describeBlob, digestHex } from "#capabilities/images/board/bytes.ts";
+import { mediaTypes, serializeIndex } from "#capabilities/images/board/manifests.ts";
+import type { Blob } from "#capabilities/images/board/ports.ts";
+import { busyboxFiles, type ImageFile, ownArchitecture, tar } from "#scripts/write-image.ts";
 
 export interface MadeImage {
   /** The manifest, or the index. */

@@ -5,31 +5,26 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { gunzipSync } from "node:zlib";
-import { ownArchitecture, tar } from "../../../../../scripts/write-image.ts";
-import { ImageRefusedError } from "../../../../../src/agent/ports/images.ts";
-import { type HashedEntry, scanTar } from "../../../../../src/capabilities/images/board/archive/scan-tar.ts";
-import type { BuildCost } from "../../../../../src/capabilities/images/board/board-blobs.ts";
-import { BoardImages } from "../../../../../src/capabilities/images/board/board-images.ts";
-import { collectBytes, describeBlob, digestHex } from "../../../../../src/capabilities/images/board/bytes.ts";
-import { parseConfig } from "../../../../../src/capabilities/images/board/manifests.ts";
-import type {
-  BlobService,
-  Chunks,
-  ImageRequest,
-  ImageStore,
-} from "../../../../../src/capabilities/images/board/ports.ts";
-import { UploadClient } from "../../../../../src/capabilities/images/board/upload/upload-client.ts";
-import { encodeJsonLine } from "../../../../../src/capabilities/images/board/upload/upload-link.ts";
-import type { ImageFetchers } from "../../../../../src/capabilities/images/contract/image-fetchers.ts";
-import type { ImageSettings } from "../../../../../src/capabilities/images/contract/image-settings.ts";
-import type { EngineNetwork } from "../../../../../src/capabilities/images/linux/engine-network.ts";
-import { meshNeighbours, serveBlobs } from "../../../../../src/capabilities/images/linux/mesh-blobs.ts";
-import { registryRepository } from "../../../../../src/capabilities/images/linux/registry-repository.ts";
-import { unpackWith } from "../../../../../src/capabilities/images/linux/unpack-with.ts";
-import type { Clock } from "../../../../../src/lib/clock.ts";
-import { fleetDate } from "../../../../../src/lib/dates.ts";
-import { silentLogger } from "../../../../../src/lib/logger.ts";
-import { systemClock } from "../../../../../src/platform/host/system-clock.ts";
+import { ImageRefusedError } from "#agent/ports/images.ts";
+import { type HashedEntry, scanTar } from "#capabilities/images/board/archive/scan-tar.ts";
+import type { BuildCost } from "#capabilities/images/board/board-blobs.ts";
+import { BoardImages } from "#capabilities/images/board/board-images.ts";
+import { collectBytes, describeBlob, digestHex } from "#capabilities/images/board/bytes.ts";
+import { parseConfig } from "#capabilities/images/board/manifests.ts";
+import type { BlobService, Chunks, ImageRequest, ImageStore } from "#capabilities/images/board/ports.ts";
+import { UploadClient } from "#capabilities/images/board/upload/upload-client.ts";
+import { encodeJsonLine } from "#capabilities/images/board/upload/upload-link.ts";
+import type { ImageFetchers } from "#capabilities/images/contract/image-fetchers.ts";
+import type { ImageSettings } from "#capabilities/images/contract/image-settings.ts";
+import type { EngineNetwork } from "#capabilities/images/linux/engine-network.ts";
+import { meshNeighbours, serveBlobs } from "#capabilities/images/linux/mesh-blobs.ts";
+import { registryRepository } from "#capabilities/images/linux/registry-repository.ts";
+import { unpackWith } from "#capabilities/images/linux/unpack-with.ts";
+import type { Clock } from "#lib/clock.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { ownArchitecture, tar } from "#scripts/write-image.ts";
 import { listen } from "./test-registry.ts";
 
 export const plainNetwork: EngineNetwork = {

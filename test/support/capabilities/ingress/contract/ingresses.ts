@@ -1,7 +1,7 @@
 /** Ingresses and their classes, for tests. */
-import { type Ingress, ingressResource } from "../../../../../src/api/kinds/networking/ingress.ts";
-import { type IngressClass, ingressClassResource } from "../../../../../src/api/kinds/networking/ingress-class.ts";
-import { parseOrRefuse } from "../../../../../src/api/parse-object.ts";
+import { type Ingress, ingressResource } from "#api/kinds/networking/ingress.ts";
+import { type IngressClass, ingressClassResource } from "#api/kinds/networking/ingress-class.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
 
 export function anIngress(name: string, spec: object, metadata: object = {}): Ingress {
   return parseOrRefuse(ingressResource, { metadata: { name, namespace: "default", ...metadata }, spec });

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import type { SecretData } from "../../../../../src/capabilities/ingress/board/proxy-plan.ts";
+import type { SecretData } from "#capabilities/ingress/board/proxy-plan.ts";
 
 /** Creates a self-signed certificate for one host. */
 export function aCertificate(host: string, key = "ec"): SecretData {

@@ -15,26 +15,22 @@ import { request as requestTls } from "node:https";
 import { type AddressInfo, connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Ingress, ingressResource } from "../../../../../src/api/kinds/networking/ingress.ts";
-import type { IngressClass } from "../../../../../src/api/kinds/networking/ingress-class.ts";
-import { parseOrRefuse } from "../../../../../src/api/parse-object.ts";
-import type { BoardService } from "../../../../../src/api/services/board-service.ts";
-import type { SecretData } from "../../../../../src/capabilities/ingress/board/proxy-plan.ts";
-import { type ProxyPlan, planProxy } from "../../../../../src/capabilities/ingress/board/proxy-plan.ts";
-import { ingressKey } from "../../../../../src/capabilities/ingress/contract/ingress-routes.ts";
-import {
-  IngressProxy,
-  type ProxyState,
-  removeIngressProxy,
-} from "../../../../../src/capabilities/ingress/linux/ingress-proxy.ts";
-import { proxyPaths } from "../../../../../src/capabilities/ingress/linux/proxy-process.ts";
-import { queryWorkerPid } from "../../../../../src/capabilities/ingress/linux/proxy-socket.ts";
-import { delay } from "../../../../../src/lib/clock.ts";
-import type { Fault } from "../../../../../src/lib/parts/fault.ts";
-import { runCommand } from "../../../../../src/platform/host/run-command.ts";
-import { systemClock } from "../../../../../src/platform/host/system-clock.ts";
-import { partContext } from "../../../lib/part-context.ts";
-import { anEndpoint, aService } from "../../names/board/services.ts";
+import { type Ingress, ingressResource } from "#api/kinds/networking/ingress.ts";
+import type { IngressClass } from "#api/kinds/networking/ingress-class.ts";
+import { parseOrRefuse } from "#api/parse-object.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import type { SecretData } from "#capabilities/ingress/board/proxy-plan.ts";
+import { type ProxyPlan, planProxy } from "#capabilities/ingress/board/proxy-plan.ts";
+import { ingressKey } from "#capabilities/ingress/contract/ingress-routes.ts";
+import { IngressProxy, type ProxyState, removeIngressProxy } from "#capabilities/ingress/linux/ingress-proxy.ts";
+import { proxyPaths } from "#capabilities/ingress/linux/proxy-process.ts";
+import { queryWorkerPid } from "#capabilities/ingress/linux/proxy-socket.ts";
+import { delay } from "#lib/clock.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { runCommand } from "#platform/host/run-command.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { anEndpoint, aService } from "#test/support/capabilities/names/board/services.ts";
+import { partContext } from "#test/support/lib/part-context.ts";
 import { fleetAddress, TestNames } from "./test-names.ts";
 
 const port = { name: "http", protocol: "TCP", port: 80 } as const;

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runCommand } from "../../../../../src/platform/host/run-command.ts";
+import { runCommand } from "#platform/host/run-command.ts";
 
 export interface TestAuthorityOptions {
   /** A loopback address. */

@@ -1,5 +1,5 @@
 /** Services in the form that boards receive, for tests. */
-import type { BoardService, BoardServiceEndpoint } from "../../../../../src/api/services/board-service.ts";
+import type { BoardService, BoardServiceEndpoint } from "#api/services/board-service.ts";
 
 export function aService(given: Partial<BoardService>): BoardService {
   return {

@@ -1,13 +1,13 @@
 /** One board running the DaemonSet `sensor`. Image tags select each pod's behaviour, and the test acts as leader. */
 import { vi } from "vitest";
-import { label } from "../../../../../src/agent/pod/observed-pod.ts";
-import { type Pod, podSchema } from "../../../../../src/api/kinds/pod.ts";
-import { nextVersionAnnotation } from "../../../../../src/api/pod-references.ts";
-import { trialAnnotation } from "../../../../../src/capabilities/rollouts/contract/trial.ts";
-import { agentBench } from "../../../agent/agent-bench.ts";
-import { nodeObject, podObject } from "../../../agent/test-board.ts";
-import { eventually } from "../../../lib/eventually.ts";
-import { waitForDisk } from "../../../lib/pass-time.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { type Pod, podSchema } from "#api/kinds/pod.ts";
+import { nextVersionAnnotation } from "#api/pod-references.ts";
+import { trialAnnotation } from "#capabilities/rollouts/contract/trial.ts";
+import { agentBench } from "#test/support/agent/agent-bench.ts";
+import { nodeObject, podObject } from "#test/support/agent/test-board.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { waitForDisk } from "#test/support/lib/pass-time.ts";
 
 export type RolloutBench = Awaited<ReturnType<typeof rolloutBench>>;
 

@@ -1,17 +1,17 @@
 /** Three boards with real agents and decisions, simulated engines, and one clock. b1 holds the pod, b2 is its standby. */
-import { label } from "../../../../../src/agent/pod/observed-pod.ts";
-import { SimulatedRuntime } from "../../../../../src/capabilities/demo/board/simulated-runtime.ts";
-import { sitesExtension } from "../../../../../src/capabilities/sites/board/agent-extension.ts";
-import type { OpenDecisions, SiteNetwork } from "../../../../../src/capabilities/sites/board/decision/ports.ts";
-import { SiteDecisions } from "../../../../../src/capabilities/sites/board/decision/site-decisions.ts";
-import { standbyReport } from "../../../../../src/capabilities/sites/contract/standby-report.ts";
-import { seededRandom } from "../../../../../src/lib/random.ts";
-import { apiObject } from "../../../../../src/protocol/board-link.ts";
-import { podObject, TestBoard } from "../../../agent/test-board.ts";
-import { makePolicy, makeService } from "../../../client/objects.ts";
-import { eventually } from "../../../lib/eventually.ts";
-import { passTime } from "../../../lib/pass-time.ts";
-import { VirtualClock } from "../../../lib/virtual-clock.ts";
+import { label } from "#agent/pod/observed-pod.ts";
+import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
+import { sitesExtension } from "#capabilities/sites/board/agent-extension.ts";
+import type { OpenDecisions, SiteNetwork } from "#capabilities/sites/board/decision/ports.ts";
+import { SiteDecisions } from "#capabilities/sites/board/decision/site-decisions.ts";
+import { standbyReport } from "#capabilities/sites/contract/standby-report.ts";
+import { seededRandom } from "#lib/random.ts";
+import { apiObject } from "#protocol/board-link.ts";
+import { podObject, TestBoard } from "#test/support/agent/test-board.ts";
+import { makePolicy, makeService } from "#test/support/client/objects.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { passTime } from "#test/support/lib/pass-time.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 
 const names = ["b1", "b2", "b3"] as const;
 type Name = (typeof names)[number];

@@ -1,21 +1,21 @@
 /** A small fleet whose leader looks for newer images at a registry on loopback. Its looks have a clock of their own. */
 import { vi } from "vitest";
-import { daemonSetResource } from "../../../../../src/api/kinds/apps/daemon-set.ts";
-import { nodeResource } from "../../../../../src/api/kinds/node.ts";
-import { podSchema } from "../../../../../src/api/kinds/pod.ts";
-import type { RegistryAccess } from "../../../../../src/capabilities/images/contract/registry-reader.ts";
-import { registryReader } from "../../../../../src/capabilities/images/linux/registry-reader.ts";
-import { registryRepository } from "../../../../../src/capabilities/images/linux/registry-repository.ts";
-import { imageUpdateResource } from "../../../../../src/capabilities/updates/contract/image-update.ts";
-import { isLookPending } from "../../../../../src/capabilities/updates/contract/newer-image.ts";
-import { updatesLeader } from "../../../../../src/capabilities/updates/leader/updates-leader.ts";
-import { SharedInformers } from "../../../../../src/client/shared-informers.ts";
-import { runControllers } from "../../../../../src/controllers/start-controllers.ts";
-import { VirtualClock } from "../../../lib/virtual-clock.ts";
-import { file, makeImage } from "../../images/board/made-image.ts";
-import { TestRegistry } from "../../images/board/test-registry.ts";
-import { plainNetwork } from "../../images/board/test-site.ts";
-import { imageOf, RolloutFleet, web } from "../../rollouts/leader/stages/rollout-fleet.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podSchema } from "#api/kinds/pod.ts";
+import type { RegistryAccess } from "#capabilities/images/contract/registry-reader.ts";
+import { registryReader } from "#capabilities/images/linux/registry-reader.ts";
+import { registryRepository } from "#capabilities/images/linux/registry-repository.ts";
+import { imageUpdateResource } from "#capabilities/updates/contract/image-update.ts";
+import { isLookPending } from "#capabilities/updates/contract/newer-image.ts";
+import { updatesLeader } from "#capabilities/updates/leader/updates-leader.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { runControllers } from "#controllers/start-controllers.ts";
+import { file, makeImage } from "#test/support/capabilities/images/board/made-image.ts";
+import { TestRegistry } from "#test/support/capabilities/images/board/test-registry.ts";
+import { plainNetwork } from "#test/support/capabilities/images/board/test-site.ts";
+import { imageOf, RolloutFleet, web } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 
 const place = { ...web, name: "daemonset.web" };
 const crashed = {

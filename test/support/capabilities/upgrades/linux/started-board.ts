@@ -3,8 +3,8 @@ import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ReleaseFile } from "../../../../../src/capabilities/upgrades/contract/release-list.ts";
-import { ProgramSlots } from "../../../../../src/capabilities/upgrades/linux/program-slots.ts";
+import type { ReleaseFile } from "#capabilities/upgrades/contract/release-list.ts";
+import { ProgramSlots } from "#capabilities/upgrades/linux/program-slots.ts";
 
 const starter = join(import.meta.dirname, "../../../../../packaging/starter");
 

@@ -1,4 +1,4 @@
-import type { Trash } from "../../../../../src/capabilities/volumes/board/trash/trash.ts";
+import type { Trash } from "#capabilities/volumes/board/trash/trash.ts";
 
 /** Makes every entry a day older, so that it may give way on a full disk. */
 export function ageTrash({ entriesAndFiles }: Trash): void {

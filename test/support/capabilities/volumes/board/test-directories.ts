@@ -1,18 +1,15 @@
-import { freeSpaceOf } from "../../../../../src/agent/disk/free-space.ts";
-import type { ClaimDriver } from "../../../../../src/agent/volumes/claim-driver.ts";
-import { defaultUpkeep } from "../../../../../src/api/rules/node-pressure/upkeep-settings.ts";
+import { freeSpaceOf } from "#agent/disk/free-space.ts";
+import type { ClaimDriver } from "#agent/volumes/claim-driver.ts";
+import { defaultUpkeep } from "#api/rules/node-pressure/upkeep-settings.ts";
 import {
   type PersistentVolumeContext,
   requireBoundVolume,
   toClaimVolume,
-} from "../../../../../src/capabilities/volumes/board/persistent-volume.ts";
-import {
-  VolumeDirectories,
-  type VolumeDirectoriesOptions,
-} from "../../../../../src/capabilities/volumes/board/volume-directories.ts";
-import { boardDiskCalls } from "../../../../../src/capabilities/volumes/linux/board-disk-calls.ts";
-import { seededRandom } from "../../../../../src/lib/random.ts";
-import { VirtualClock } from "../../../lib/virtual-clock.ts";
+} from "#capabilities/volumes/board/persistent-volume.ts";
+import { VolumeDirectories, type VolumeDirectoriesOptions } from "#capabilities/volumes/board/volume-directories.ts";
+import { boardDiskCalls } from "#capabilities/volumes/linux/board-disk-calls.ts";
+import { seededRandom } from "#lib/random.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 
 /** Shared, so that no two simulated processes draw the same marks. */
 const random = seededRandom(1);

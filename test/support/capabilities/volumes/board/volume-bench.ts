@@ -1,17 +1,17 @@
 /** Runs `BoardVolumes` on a real directory, with a clock that the test advances. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../../src/api/kinds/persistent-volume.ts";
-import { BoardVolumes } from "../../../../../src/capabilities/volumes/board/board-volumes.ts";
-import type { DiskCalls } from "../../../../../src/capabilities/volumes/board/disk-calls.ts";
-import type { VolumeDirectories } from "../../../../../src/capabilities/volumes/board/volume-directories.ts";
-import type { VolumeReport } from "../../../../../src/capabilities/volumes/contract/volume-report.ts";
-import { boardDiskCalls } from "../../../../../src/capabilities/volumes/linux/board-disk-calls.ts";
-import { fleetDate } from "../../../../../src/lib/dates.ts";
-import { silentLogger } from "../../../../../src/lib/logger.ts";
-import type { Fault } from "../../../../../src/lib/parts/fault.ts";
-import { eventually } from "../../../lib/eventually.ts";
-import { VirtualClock } from "../../../lib/virtual-clock.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import { BoardVolumes } from "#capabilities/volumes/board/board-volumes.ts";
+import type { DiskCalls } from "#capabilities/volumes/board/disk-calls.ts";
+import type { VolumeDirectories } from "#capabilities/volumes/board/volume-directories.ts";
+import type { VolumeReport } from "#capabilities/volumes/contract/volume-report.ts";
+import { boardDiskCalls } from "#capabilities/volumes/linux/board-disk-calls.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { silentLogger } from "#lib/logger.ts";
+import type { Fault } from "#lib/parts/fault.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
+import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { testDirectories } from "./test-directories.ts";
 
 type Report = Omit<VolumeReport, "unlisted">;

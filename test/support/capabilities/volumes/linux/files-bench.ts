@@ -2,24 +2,19 @@
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ownFeatures } from "../../../../../src/api/declared-features.ts";
-import { type PersistentVolume, persistentVolumeResource } from "../../../../../src/api/kinds/persistent-volume.ts";
-import type { DiskCalls } from "../../../../../src/capabilities/volumes/board/disk-calls.ts";
-import type { VolumeDirectories } from "../../../../../src/capabilities/volumes/board/volume-directories.ts";
-import { boardDiskCalls } from "../../../../../src/capabilities/volumes/linux/board-disk-calls.ts";
-import { serveFiles } from "../../../../../src/capabilities/volumes/linux/files/serve-files.ts";
-import type { FilesBoard } from "../../../../../src/capabilities/volumes/linux/files/served-volume.ts";
-import { messageOf } from "../../../../../src/lib/errors.ts";
-import { systemClock } from "../../../../../src/platform/host/system-clock.ts";
-import { removeTree } from "../../../../../src/platform/host/volumes/remove-tree.ts";
-import {
-  type BoardStream,
-  BoardStreamError,
-  type BoardStreams,
-  type StreamRequest,
-} from "../../../../../src/protocol/board-stream.ts";
-import { StreamEndpoint } from "../../../../../src/protocol/board-streams/stream-endpoint.ts";
-import type { TestHttps } from "../../../apiserver/test-https.ts";
+import { ownFeatures } from "#api/declared-features.ts";
+import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
+import type { DiskCalls } from "#capabilities/volumes/board/disk-calls.ts";
+import type { VolumeDirectories } from "#capabilities/volumes/board/volume-directories.ts";
+import { boardDiskCalls } from "#capabilities/volumes/linux/board-disk-calls.ts";
+import { serveFiles } from "#capabilities/volumes/linux/files/serve-files.ts";
+import type { FilesBoard } from "#capabilities/volumes/linux/files/served-volume.ts";
+import { messageOf } from "#lib/errors.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { removeTree } from "#platform/host/volumes/remove-tree.ts";
+import { type BoardStream, BoardStreamError, type BoardStreams, type StreamRequest } from "#protocol/board-stream.ts";
+import { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
+import type { TestHttps } from "#test/support/apiserver/test-https.ts";
 import { testDirectories } from "../board/test-directories.ts";
 import { volumeName } from "../board/volume-bench.ts";
 

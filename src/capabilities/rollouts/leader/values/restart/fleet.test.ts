@@ -1,10 +1,10 @@
 /** Variants and restarts with a real voter, its controllers, and simulated boards. */
 import { afterEach, describe, expect, it } from "vitest";
-import { SmallFleet } from "../../../../../../test/support/boards/small-fleet.ts";
-import { eventResource } from "../../../../../api/kinds/event.ts";
-import { nodeResource } from "../../../../../api/kinds/node.ts";
-import { type Pod, podResource } from "../../../../../api/kinds/pod.ts";
-import { isPodReady, isTerminating } from "../../../../../api/kinds/pod-state.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 import { readBoardSecret } from "../read-board-secret.ts";
 import { recordedValuesDigest } from "./plan.ts";
 

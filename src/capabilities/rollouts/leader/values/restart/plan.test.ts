@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { makeDaemonSet, makeNode, makePod, readyConditions } from "../../../../../../test/support/client/objects.ts";
-import type { Pod } from "../../../../../api/kinds/pod.ts";
-import { restartingAnnotation } from "../../../../../api/rules/changed-values.ts";
-import { templateHash } from "../../../../../api/rules/daemon-set/template-hash.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { restartingAnnotation } from "#api/rules/changed-values.ts";
+import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { makeDaemonSet, makeNode, makePod, readyConditions } from "#test/support/client/objects.ts";
 import { digestAnnotation, planValuesRestart, type ValuesSnapshot } from "./plan.ts";
 import { restartRules } from "./restart-rules.ts";
 

@@ -2,12 +2,12 @@
  * Chooses the pods of a workload to restart because their values have changed. Pure. All state is in two annotations of
  * the pods, so a new leader continues where the last one stopped.
  */
-import type { Pod } from "../../../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../../../api/kinds/pod-state.ts";
-import { findCondition, isConditionTrue } from "../../../../../api/meta/condition.ts";
-import { restartingAnnotation } from "../../../../../api/rules/changed-values.ts";
-import { shortestWaitMs } from "../../../../../controllers/earliest.ts";
-import { availableInMs } from "../../../../../controllers/pod-availability.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
+import { restartingAnnotation } from "#api/rules/changed-values.ts";
+import { shortestWaitMs } from "#controllers/earliest.ts";
+import { availableInMs } from "#controllers/pod-availability.ts";
 import { formatNameList } from "../../../contract/values/variant-faults.ts";
 import type { RestartRules } from "./restart-rules.ts";
 

@@ -1,6 +1,6 @@
 /** The digest of the values that a pod reads on its board: only the keys that it names, in variables and volumes. */
 import { hash } from "node:crypto";
-import type { Pod } from "../../../../../api/kinds/pod.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import { type Resolved, resolveValues } from "../../../contract/values/resolve.ts";
 import { isEntryUsed, listValueReferences, type Use } from "../../../contract/values/value-uses.ts";
 import type { Values } from "../../../contract/values/variant.ts";

@@ -1,9 +1,9 @@
 /** Remembers which keys of ConfigMaps and Secrets have just changed, so that a pod that then fails can name them. */
-import { configMapResource } from "../../../../../api/kinds/config-map.ts";
-import type { Pod } from "../../../../../api/kinds/pod.ts";
-import { secretResource } from "../../../../../api/kinds/secret.ts";
-import type { ControllerContext } from "../../../../../client/controller-context.ts";
-import type { Change } from "../../../../../client/informer.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { Change } from "#client/informer.ts";
 import { dataEntries } from "../../../contract/values/resolve.ts";
 import { formatValuesRef } from "../../../contract/values/stamped-copies.ts";
 import { listValueReferences } from "../../../contract/values/value-uses.ts";

@@ -1,16 +1,16 @@
 /** The rules for restarting pods after a change of values, for each kind of workload. Pure. */
-import type { DaemonSet } from "../../../../../api/kinds/apps/daemon-set.ts";
-import type { Deployment } from "../../../../../api/kinds/apps/deployment.ts";
-import type { StatefulSet } from "../../../../../api/kinds/apps/stateful-set.ts";
-import { isNodeReady, type Node } from "../../../../../api/kinds/node.ts";
-import type { Pod } from "../../../../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../../../../api/kinds/pod-state.ts";
-import { resolvePercent } from "../../../../../api/meta/int-or-string.ts";
-import { findPinOfPod, readBoardPins } from "../../../../../api/rules/daemon-set/board-pins.ts";
-import { decidePlacement } from "../../../../../api/rules/daemon-set/placement.ts";
-import { hashLabel, templateHash } from "../../../../../api/rules/daemon-set/template-hash.ts";
-import { templateHashLabel } from "../../../../../api/rules/deployment/names.ts";
-import { rolloutLimits } from "../../../../../controllers/deployment/limits.ts";
+import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "#api/kinds/apps/deployment.ts";
+import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
+import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { resolvePercent } from "#api/meta/int-or-string.ts";
+import { findPinOfPod, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { decidePlacement } from "#api/rules/daemon-set/placement.ts";
+import { hashLabel, templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { templateHashLabel } from "#api/rules/deployment/names.ts";
+import { rolloutLimits } from "#controllers/deployment/limits.ts";
 import { restartAnnotation } from "../../../contract/values/variant.ts";
 
 export type Workload = DaemonSet | Deployment | StatefulSet;

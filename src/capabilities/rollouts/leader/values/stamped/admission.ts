@@ -1,19 +1,19 @@
 /** The admission steps for stamped values: they tie new pods to their copies, and guard the copies and the stamp. */
-import { ApiError } from "../../../../../api/api-error.ts";
-import { replicaSetResource } from "../../../../../api/kinds/apps/replica-set.ts";
-import { isConfigMap, isSecret } from "../../../../../api/kinds/kind-guards.ts";
-import type { Pod } from "../../../../../api/kinds/pod.ts";
-import type { PodTemplateSpec } from "../../../../../api/kinds/pod-template.ts";
-import type { ApiObject } from "../../../../../api/meta/object-meta.ts";
-import { controllerOf } from "../../../../../api/meta/owner.ts";
-import { podOwner } from "../../../../../api/rules/pod-owner.ts";
+import { ApiError } from "#api/api-error.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { isConfigMap, isSecret } from "#api/kinds/kind-guards.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { podOwner } from "#api/rules/pod-owner.ts";
 import {
   type AdmissionContext,
   forNewPods,
   type MutatingStep,
   type ValidatingStep,
-} from "../../../../../apiserver/admission/admission.ts";
-import { objectKey } from "../../../../../apiserver/storage/object-key.ts";
+} from "#apiserver/admission/admission.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
 import { wantsSafeRollouts } from "../../../contract/annotations.ts";
 import { rolloutStateResource } from "../../../contract/rollout-state.ts";
 import { rolloutStateName } from "../../../contract/rollout-state-name.ts";

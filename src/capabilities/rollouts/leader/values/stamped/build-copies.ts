@@ -1,8 +1,8 @@
 /** Builds the stamped copies of a workload's ConfigMaps and Secrets, and the stamp that names them. */
 import { hash } from "node:crypto";
-import type { ApiObject } from "../../../../../api/meta/object-meta.ts";
-import { controllerReference } from "../../../../../controllers/pod-from-template.ts";
-import { canonicalJson } from "../../../../../lib/canonical-json.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerReference } from "#controllers/pod-from-template.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
 import type { Family } from "../../../contract/values/family.ts";
 import {
   absentId,

@@ -1,6 +1,6 @@
 /** Decides which values a workload's template runs: those of its stamp, or the current ones as a new revision. No I/O. */
-import type { PodTemplateSpec } from "../../../../../api/kinds/pod-template.ts";
-import { contentVersion } from "../../../../../lib/content-version.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { contentVersion } from "#lib/content-version.ts";
 import { undoneAnnotation } from "../../../contract/annotations.ts";
 import type { RolloutStatus } from "../../../contract/rollout-state.ts";
 import type { Family } from "../../../contract/values/family.ts";

@@ -1,21 +1,21 @@
 /** Values and builds in revisions, with a real voter, its controllers, and simulated boards. */
 
 import { afterEach, describe, expect, it } from "vitest";
-import { RolloutFleet, web } from "../../../../../../test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
-import { controllerRevisionResource } from "../../../../../api/kinds/apps/controller-revision.ts";
-import { replicaSetResource } from "../../../../../api/kinds/apps/replica-set.ts";
-import { configMapResource } from "../../../../../api/kinds/config-map.ts";
-import { type Pod, podResource, podSchema } from "../../../../../api/kinds/pod.ts";
-import { secretResource } from "../../../../../api/kinds/secret.ts";
-import type { AnyResource } from "../../../../../api/resource.ts";
-import { imagePinName } from "../../../../../api/rules/images/pod-images.ts";
-import { revisionsOf } from "../../../../../api/rules/workload-revisions.ts";
-import { ApiClient } from "../../../../../client/api-client.ts";
-import { namespaceManifests } from "../../../../backups/leader/namespace-objects.ts";
-import { imagePinResource } from "../../../../images/contract/image-pin.ts";
-import { secretHolding } from "../../../../theft/contract/holding.ts";
-import { stampedValueHoldings } from "../../../../theft/contract/holdings/variant-holdings.ts";
-import { theftRecord, toExposure } from "../../../../theft/contract/theft-record.ts";
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { type Pod, podResource, podSchema } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { imagePinName } from "#api/rules/images/pod-images.ts";
+import { revisionsOf } from "#api/rules/workload-revisions.ts";
+import { namespaceManifests } from "#capabilities/backups/leader/namespace-objects.ts";
+import { imagePinResource } from "#capabilities/images/contract/image-pin.ts";
+import { secretHolding } from "#capabilities/theft/contract/holding.ts";
+import { stampedValueHoldings } from "#capabilities/theft/contract/holdings/variant-holdings.ts";
+import { theftRecord, toExposure } from "#capabilities/theft/contract/theft-record.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { RolloutFleet, web } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 
 let fleet: RolloutFleet;
 /** The boards on which a pod has started with each value of MODE. */

@@ -1,12 +1,12 @@
 /** Moves pods into a new revision without a restart if it changes nothing for them, as a value for another board does. */
-import { type Pod, podResource } from "../../../../../api/kinds/pod.ts";
-import { isPodActive } from "../../../../../api/kinds/pod-state.ts";
-import type { PodTemplateSpec } from "../../../../../api/kinds/pod-template.ts";
-import { isConditionTrue } from "../../../../../api/meta/condition.ts";
-import { hashLabel } from "../../../../../api/rules/daemon-set/template-hash.ts";
-import type { ControllerContext } from "../../../../../client/controller-context.ts";
-import { canonicalTemplateText } from "../../../../../controllers/deployment/template-text.ts";
-import { inParallel } from "../../../../../lib/in-parallel.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
+import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { canonicalTemplateText } from "#controllers/deployment/template-text.ts";
+import { inParallel } from "#lib/in-parallel.ts";
 import {
   podStampAnnotation,
   resolveStamp,

@@ -1,18 +1,18 @@
 /** Writes what `chooseValues` decides: the copies, the template's stamp, and the annotations that tell of them. */
 
-import type { Pod } from "../../../../../api/kinds/pod.ts";
-import type { PodTemplateSpec } from "../../../../../api/kinds/pod-template.ts";
-import { controllerOf } from "../../../../../api/meta/owner.ts";
-import { changedValuesAnnotation } from "../../../../../api/rules/changed-values.ts";
-import { findPinOfPod } from "../../../../../api/rules/daemon-set/board-pins.ts";
-import { changedByAnnotation } from "../../../../../api/rules/deployment/names.ts";
-import type { ControllerContext } from "../../../../../client/controller-context.ts";
-import type { Watch } from "../../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../../client/event-recorder.ts";
-import { objectKey } from "../../../../../client/object-cache.ts";
-import { PodWriter } from "../../../../../controllers/pod-writer.ts";
-import { canonicalJson } from "../../../../../lib/canonical-json.ts";
-import { messageOf } from "../../../../../lib/errors.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
+import { findPinOfPod } from "#api/rules/daemon-set/board-pins.ts";
+import { changedByAnnotation } from "#api/rules/deployment/names.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import type { Watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { PodWriter } from "#controllers/pod-writer.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
+import { messageOf } from "#lib/errors.ts";
 import { stampsValues, valuesDifferAnnotation } from "../../../contract/annotations.ts";
 import { type RolloutState, rolloutStateResource } from "../../../contract/rollout-state.ts";
 import {

@@ -1,9 +1,9 @@
 /** Creates and deletes stamped copies. */
-import { configMapResource } from "../../../../../api/kinds/config-map.ts";
-import { secretResource } from "../../../../../api/kinds/secret.ts";
-import type { AnyResource } from "../../../../../api/resource.ts";
-import type { ControllerContext } from "../../../../../client/controller-context.ts";
-import { objectKey } from "../../../../../client/object-cache.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import type { AnyResource } from "#api/resource.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { objectKey } from "#client/object-cache.ts";
 import type { Copy } from "./build-copies.ts";
 
 /** Creates the copy unless it exists, and waits for the cache. */

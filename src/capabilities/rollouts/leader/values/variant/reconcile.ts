@@ -1,13 +1,13 @@
 /** Records an event on each variant that does not take effect. Writes nothing else. */
-import { nodeResource } from "../../../../../api/kinds/node.ts";
-import { podResource } from "../../../../../api/kinds/pod.ts";
-import { referencesOf } from "../../../../../api/pod-references.ts";
-import { type Controller, done, type Outcome } from "../../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../../client/controller-context.ts";
-import { defineController, oldAndNewObjects, type Wake, watch } from "../../../../../client/define-controller.ts";
-import { EventRecorder } from "../../../../../client/event-recorder.ts";
-import { LastingEvents } from "../../../../../controllers/lasting-events.ts";
-import { sameJson } from "../../../../../lib/same-json.ts";
+import { nodeResource } from "#api/kinds/node.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { referencesOf } from "#api/pod-references.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, oldAndNewObjects, type Wake, watch } from "#client/define-controller.ts";
+import { EventRecorder } from "#client/event-recorder.ts";
+import { LastingEvents } from "#controllers/lasting-events.ts";
+import { sameJson } from "#lib/same-json.ts";
 import {
   selectsBoard,
   toBoard,

@@ -1,14 +1,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { runCommand } from "#platform/host/run-command.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
 import {
   copyFixture,
   laterClock,
   noise,
   overwrite,
-} from "../../../../../../test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
-import { runCommand } from "../../../../../platform/host/run-command.ts";
-import { systemClock } from "../../../../../platform/host/system-clock.ts";
+} from "#test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
 import type { CheckScope } from "../../../board/transfer/ports.ts";
 import { formatSeals, parseSeals } from "../../../board/transfer/seal.ts";
 

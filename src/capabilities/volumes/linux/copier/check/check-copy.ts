@@ -1,6 +1,6 @@
 /** The checks that a board makes of its copy without contacting the source (`docs/design/verified-copies.md`). */
 import { crc32 } from "node:zlib";
-import { type Clock, delay } from "../../../../../lib/clock.ts";
+import { type Clock, delay } from "#lib/clock.ts";
 import type { CopyHealth, EntryRange } from "../../../board/transfer/ports.ts";
 import { findDamagedSide } from "../../../board/transfer/seal.ts";
 import type { Place } from "../target/place.ts";

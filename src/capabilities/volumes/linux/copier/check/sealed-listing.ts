@@ -4,7 +4,7 @@
  */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
+import { hasErrorCode, ignoreMissingPath } from "#lib/errors.ts";
 import { computeDigest, type Entry, parsePage } from "../../../board/transfer/listing.ts";
 import type { CopyRecord } from "../../../board/transfer/messages.ts";
 import { formatSeals, noSeal, parseSeals, type Seal } from "../../../board/transfer/seal.ts";

@@ -1,6 +1,6 @@
 /** Lists the real files of a copy. GNU find would write the access times of the directories, so Perl does it. */
 import { pipeline } from "node:stream/promises";
-import { OperationalError } from "../../../../../lib/errors.ts";
+import { OperationalError } from "#lib/errors.ts";
 import { levelsMax } from "../../../board/transfer/volume-path.ts";
 import { startProgram, startSort } from "../source/list-volume.ts";
 

@@ -1,6 +1,6 @@
 /** Answers the receiving board's requests for checksums before a copy is updated. The pods keep running. */
 import type { FileHandle } from "node:fs/promises";
-import { bufferCollector } from "../../../../../platform/host/heap-tuning.ts";
+import { bufferCollector } from "#platform/host/heap-tuning.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { computeDigest, parsePage } from "../../../board/transfer/listing.ts";
 import type { Received } from "../../../board/transfer/messages.ts";

@@ -1,9 +1,9 @@
 /** Sends the entries of one pass that may have changed. For files, sends only the changed blocks. */
 import type { BigIntStats } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
-import { kernelNow } from "../../../../../lib/clock.ts";
-import { msBetween } from "../../../../../lib/dates.ts";
-import { withDiskRemedy } from "../../../../../lib/disk-faults.ts";
+import { kernelNow } from "#lib/clock.ts";
+import { msBetween } from "#lib/dates.ts";
+import { withDiskRemedy } from "#lib/disk-faults.ts";
 import { findChangedRanges, hashBlocks, segmentBytes } from "../../../board/transfer/block-hashes.ts";
 import { CopyError } from "../../../board/transfer/copy-error.ts";
 import { computeDigest, type Entry } from "../../../board/transfer/listing.ts";

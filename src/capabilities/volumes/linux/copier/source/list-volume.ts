@@ -2,10 +2,10 @@
 import { createHash } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
-import { descriptorPath } from "../../../../../agent/volumes/held-path.ts";
-import { OperationalError } from "../../../../../lib/errors.ts";
-import { type StartedProcess, startProcess } from "../../../../../platform/host/child-process.ts";
-import { commandEnvironment } from "../../../../../platform/host/run-command.ts";
+import { descriptorPath } from "#agent/volumes/held-path.ts";
+import { OperationalError } from "#lib/errors.ts";
+import { type StartedProcess, startProcess } from "#platform/host/child-process.ts";
+import { commandEnvironment } from "#platform/host/run-command.ts";
 import { lineFormat, PageCutter } from "../../../board/transfer/listing.ts";
 
 export interface Survey {

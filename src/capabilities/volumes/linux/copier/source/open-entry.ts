@@ -1,9 +1,9 @@
 /** Opens an entry of a listing, which a pod may have changed since, and reads everything but a large file's content. */
 import type { BigIntStats } from "node:fs";
 import { type FileHandle, readlink } from "node:fs/promises";
-import { descriptorPath } from "../../../../../agent/volumes/held-path.ts";
-import { kernelMs } from "../../../../../lib/dates.ts";
-import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
+import { descriptorPath } from "#agent/volumes/held-path.ts";
+import { kernelMs } from "#lib/dates.ts";
+import { hasErrorCode, ignoreMissingPath } from "#lib/errors.ts";
 import type { Entry } from "../../../board/transfer/listing.ts";
 import type { Attributes } from "../../../board/transfer/messages.ts";
 import type { FileCalls } from "../file-calls.ts";

@@ -1,6 +1,6 @@
 /** One pass over a volume: lists the volume, and sends the differences from the previous pass's listing. */
 
-import { epochMs } from "../../../../../lib/dates.ts";
+import { epochMs } from "#lib/dates.ts";
 import { type Entry, encodePage, formatEntry, parsePage, sortsBefore } from "../../../board/transfer/listing.ts";
 import { OpenTree } from "../open-tree.ts";
 import { EntrySender, type Suspect } from "./entry-sender.ts";

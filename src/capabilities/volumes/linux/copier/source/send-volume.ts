@@ -1,10 +1,10 @@
 /** The source's side of a copy: passes while the pods run, a last pass while they are paused, and the commit. */
 import { constants } from "node:fs";
 import { open, statfs } from "node:fs/promises";
-import { descriptorPath, pathOnly } from "../../../../../agent/volumes/held-path.ts";
-import type { Clock } from "../../../../../lib/clock.ts";
-import { epochMs } from "../../../../../lib/dates.ts";
-import { untilAborted } from "../../../../../lib/until-aborted.ts";
+import { descriptorPath, pathOnly } from "#agent/volumes/held-path.ts";
+import type { Clock } from "#lib/clock.ts";
+import { epochMs } from "#lib/dates.ts";
+import { untilAborted } from "#lib/until-aborted.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { CopyError } from "../../../board/transfer/copy-error.ts";
 import { MessageWriter } from "../../../board/transfer/frames.ts";

@@ -1,5 +1,5 @@
 import type { FileHandle } from "node:fs/promises";
-import type { Clock } from "../../../../../lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
 import type { MessageWriter } from "../../../board/transfer/frames.ts";
 import type { FileCalls } from "../file-calls.ts";

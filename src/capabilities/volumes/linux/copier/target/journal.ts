@@ -5,9 +5,9 @@
 import { constants } from "node:fs";
 import { type FileHandle, mkdir, open, statfs, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { openWithoutFollowing } from "../../../../../agent/volumes/held-path.ts";
-import { byteText } from "../../../../../lib/byte-text.ts";
-import { messageOf } from "../../../../../lib/errors.ts";
+import { openWithoutFollowing } from "#agent/volumes/held-path.ts";
+import { byteText } from "#lib/byte-text.ts";
+import { messageOf } from "#lib/errors.ts";
 import { blockBytes } from "../../../board/transfer/block-hashes.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { badPeerError, CopyError } from "../../../board/transfer/copy-error.ts";

@@ -1,15 +1,15 @@
 import { readdirSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { expect, it } from "vitest";
+import { type Random, seededRandom } from "#lib/random.ts";
 import {
   copyFixture,
   laterClock,
   noise,
   overwrite,
-} from "../../../../../../test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
-import { linkPair } from "../../../../../../test/support/capabilities/volumes/linux/copier/loopback-copy.ts";
-import { repetitions } from "../../../../../../test/support/repetitions.ts";
-import { type Random, seededRandom } from "../../../../../lib/random.ts";
+} from "#test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
+import { linkPair } from "#test/support/capabilities/volumes/linux/copier/loopback-copy.ts";
+import { repetitions } from "#test/support/repetitions.ts";
 import { Channel } from "../../../board/transfer/channel.ts";
 import type { Attributes } from "../../../board/transfer/messages.ts";
 import type { WhilePaused } from "../../../contract/volume-access.ts";

@@ -2,12 +2,12 @@
 import { lstat, open, opendir, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { makeDirectories } from "../../../../../agent/volumes/make-path.ts";
-import { ignoreMissingPath } from "../../../../../lib/errors.ts";
-import { runLongCommand } from "../../../../../platform/host/run-command.ts";
+import { makeDirectories } from "#agent/volumes/make-path.ts";
+import { ignoreMissingPath } from "#lib/errors.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
 // biome-ignore lint/style/noRestrictedImports: removes only journals, and what is left of a copy that is incomplete or promoted
-import { removeTree } from "../../../../../platform/host/volumes/remove-tree.ts";
-import { syncDirectory, writeDurably } from "../../../../../platform/host/write-durably.ts";
+import { removeTree } from "#platform/host/volumes/remove-tree.ts";
+import { syncDirectory, writeDurably } from "#platform/host/write-durably.ts";
 import { CopyError } from "../../../board/transfer/copy-error.ts";
 import { type CopyRecord, copyRecord } from "../../../board/transfer/messages.ts";
 import type { FileCalls } from "../file-calls.ts";

@@ -1,7 +1,7 @@
 /** The target's side of a copy: answers from the last complete copy, and takes changes into a journal. */
 import { join } from "node:path";
-import { descriptorPath } from "../../../../../agent/volumes/held-path.ts";
-import { ignoreMissingPath } from "../../../../../lib/errors.ts";
+import { descriptorPath } from "#agent/volumes/held-path.ts";
+import { ignoreMissingPath } from "#lib/errors.ts";
 import { hashBlocks } from "../../../board/transfer/block-hashes.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { badPeerError } from "../../../board/transfer/copy-error.ts";

@@ -2,7 +2,7 @@
 import { connect, type Socket } from "node:net";
 import { generate, type IConnectPacket, type IPublishPacket, type Packet, parser, type QoS } from "mqtt-packet";
 import { onTestFinished } from "vitest";
-import { eventually } from "../../../../lib/eventually.ts";
+import { eventually } from "#test/support/lib/eventually.ts";
 
 export interface PacketClientOptions extends Partial<IConnectPacket> {
   /** A loopback address, which stands for the client's pod. */

@@ -1,11 +1,11 @@
 /** Issues certificates that are JSON, for tests without keys. */
-import type { Secret } from "../../../../../../src/api/kinds/secret.ts";
+import type { Secret } from "#api/kinds/secret.ts";
 import type {
   CertificateAuthority,
   CertificateFacts,
   CertificateOrder,
   IssuedCertificate,
-} from "../../../../../../src/capabilities/ingress/leader/certificates/certificate-authority.ts";
+} from "#capabilities/ingress/leader/certificates/certificate-authority.ts";
 
 export const lifeMs = 90 * 24 * 60 * 60_000;
 

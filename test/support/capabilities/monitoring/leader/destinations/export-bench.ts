@@ -2,22 +2,22 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
 import { onTestFinished } from "vitest";
-import { secretResource } from "../../../../../../src/api/kinds/secret.ts";
-import { serviceResource } from "../../../../../../src/api/kinds/service.ts";
-import { runtimeTimeZone } from "../../../../../../src/api/rules/cron-job/time-zone.ts";
-import { addPublishCommands } from "../../../../../../src/capabilities/monitoring/cli/publish-commands.ts";
-import { alertReceiverResource } from "../../../../../../src/capabilities/monitoring/contract/alert-receiver.ts";
-import { telemetryExportResource } from "../../../../../../src/capabilities/monitoring/contract/telemetry-export.ts";
-import { serveDestinations } from "../../../../../../src/capabilities/monitoring/leader/destinations/serve-destinations.ts";
-import { outsideCarrier } from "../../../../../../src/capabilities/monitoring/linux/outside-carrier.ts";
-import type { CliActions, CliContext } from "../../../../../../src/cli/cli-actions.ts";
-import { ApiClient } from "../../../../../../src/client/api-client.ts";
-import { SharedInformers } from "../../../../../../src/client/shared-informers.ts";
-import { silentLogger } from "../../../../../../src/lib/logger.ts";
-import { seededRandom } from "../../../../../../src/lib/random.ts";
-import { systemClock } from "../../../../../../src/platform/host/system-clock.ts";
-import { Outlets } from "../../../../../../src/telemetry/outlets.ts";
-import { administrator, TestApi } from "../../../../apiserver/test-api.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { addPublishCommands } from "#capabilities/monitoring/cli/publish-commands.ts";
+import { alertReceiverResource } from "#capabilities/monitoring/contract/alert-receiver.ts";
+import { telemetryExportResource } from "#capabilities/monitoring/contract/telemetry-export.ts";
+import { serveDestinations } from "#capabilities/monitoring/leader/destinations/serve-destinations.ts";
+import { outsideCarrier } from "#capabilities/monitoring/linux/outside-carrier.ts";
+import type { CliActions, CliContext } from "#cli/cli-actions.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { SharedInformers } from "#client/shared-informers.ts";
+import { silentLogger } from "#lib/logger.ts";
+import { seededRandom } from "#lib/random.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
+import { Outlets } from "#telemetry/outlets.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 
 /** The fleet `home`, which retains `online` on these topics, and has one device for Home Assistant. */
 export async function openExportBench(topics: readonly string[], deviceTopic: string) {

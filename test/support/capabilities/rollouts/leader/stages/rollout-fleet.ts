@@ -1,16 +1,16 @@
 /** A small fleet whose boards fail images by their names, and a workload `web` on it. */
-import { daemonSetResource } from "../../../../../../src/api/kinds/apps/daemon-set.ts";
-import { deploymentResource } from "../../../../../../src/api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../../../../../src/api/kinds/apps/stateful-set.ts";
-import { eventResource } from "../../../../../../src/api/kinds/event.ts";
-import { isNodeReady, nodeResource } from "../../../../../../src/api/kinds/node.ts";
-import { type Pod, podResource, podSchema } from "../../../../../../src/api/kinds/pod.ts";
-import { isTerminating } from "../../../../../../src/api/kinds/pod-state.ts";
-import type { AnyResource } from "../../../../../../src/api/resource.ts";
-import { rolloutPolicyResource } from "../../../../../../src/capabilities/rollouts/contract/rollout-policy.ts";
-import { rolloutStateResource } from "../../../../../../src/capabilities/rollouts/contract/rollout-state.ts";
-import { rolloutStateName } from "../../../../../../src/capabilities/rollouts/contract/rollout-state-name.ts";
-import { SmallFleet } from "../../../../boards/small-fleet.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { eventResource } from "#api/kinds/event.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource, podSchema } from "#api/kinds/pod.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { rolloutPolicyResource } from "#capabilities/rollouts/contract/rollout-policy.ts";
+import { rolloutStateResource } from "#capabilities/rollouts/contract/rollout-state.ts";
+import { rolloutStateName } from "#capabilities/rollouts/contract/rollout-state-name.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 
 export const kinds = { DaemonSet: daemonSetResource, Deployment: deploymentResource, StatefulSet: statefulSetResource };
 export const web = { name: "web", namespace: "default" };

@@ -1,23 +1,17 @@
 /** A real API, controllers and slices, with simulated boards that confirm their orders and report takeovers on request. */
-import { deploymentResource } from "../../../../../../src/api/kinds/apps/deployment.ts";
-import { statefulSetResource } from "../../../../../../src/api/kinds/apps/stateful-set.ts";
-import { isNodeReady, nodeResource } from "../../../../../../src/api/kinds/node.ts";
-import { type Pod, podResource } from "../../../../../../src/api/kinds/pod.ts";
-import { findCondition } from "../../../../../../src/api/meta/condition.ts";
-import type { AnyResource } from "../../../../../../src/api/resource.ts";
-import { type Standby, standbyResource } from "../../../../../../src/capabilities/sites/contract/standby.ts";
-import { standbyAnnotation } from "../../../../../../src/capabilities/sites/contract/standby-annotation.ts";
-import {
-  standbyOrderKind,
-  standbyOrderSchema,
-} from "../../../../../../src/capabilities/sites/contract/standby-order.ts";
-import {
-  type StandbyReportEntry,
-  standbyReport,
-} from "../../../../../../src/capabilities/sites/contract/standby-report.ts";
-import type { WorkloadCondition } from "../../../../../../src/capabilities/sites/leader/standbys/workload-conditions.ts";
-import type { SimulatedBoard } from "../../../../boards/simulated-board.ts";
-import { SmallFleet } from "../../../../boards/small-fleet.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
+import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
+import { findCondition } from "#api/meta/condition.ts";
+import type { AnyResource } from "#api/resource.ts";
+import { type Standby, standbyResource } from "#capabilities/sites/contract/standby.ts";
+import { standbyAnnotation } from "#capabilities/sites/contract/standby-annotation.ts";
+import { standbyOrderKind, standbyOrderSchema } from "#capabilities/sites/contract/standby-order.ts";
+import { type StandbyReportEntry, standbyReport } from "#capabilities/sites/contract/standby-report.ts";
+import type { WorkloadCondition } from "#capabilities/sites/leader/standbys/workload-conditions.ts";
+import type { SimulatedBoard } from "#test/support/boards/simulated-board.ts";
+import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 
 export const web = { name: "web", namespace: "default" };
 const kinds = { Deployment: deploymentResource, StatefulSet: statefulSetResource };

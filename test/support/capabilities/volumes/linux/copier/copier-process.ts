@@ -5,8 +5,8 @@
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import type { CopyResult } from "../../../../../../src/capabilities/volumes/board/transfer/ports.ts";
-import { serviceSetting } from "../../../../service-settings.ts";
+import type { CopyResult } from "#capabilities/volumes/board/transfer/ports.ts";
+import { serviceSetting } from "#test/support/service-settings.ts";
 import type { ProcessGroup } from "./process-group.ts";
 
 /** `group` is the cgroup to freeze. */

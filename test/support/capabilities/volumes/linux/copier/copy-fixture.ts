@@ -2,12 +2,12 @@
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import type { CopyFailure } from "../../../../../../src/capabilities/volumes/board/transfer/copy-error.ts";
-import { BlockCopier } from "../../../../../../src/capabilities/volumes/linux/copier/block-copier.ts";
-import type { Clock } from "../../../../../../src/lib/clock.ts";
-import { fleetDate } from "../../../../../../src/lib/dates.ts";
-import { runLongCommand } from "../../../../../../src/platform/host/run-command.ts";
-import { systemClock } from "../../../../../../src/platform/host/system-clock.ts";
+import type { CopyFailure } from "#capabilities/volumes/board/transfer/copy-error.ts";
+import { BlockCopier } from "#capabilities/volumes/linux/copier/block-copier.ts";
+import type { Clock } from "#lib/clock.ts";
+import { fleetDate } from "#lib/dates.ts";
+import { runLongCommand } from "#platform/host/run-command.ts";
+import { systemClock } from "#platform/host/system-clock.ts";
 import { type CopyOptions, copy, tryCopy } from "./loopback-copy.ts";
 
 /** By this clock a pass takes no time. The copier repeats slow passes and omits their pause, which a busy machine must not cause. */

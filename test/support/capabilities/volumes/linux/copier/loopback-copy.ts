@@ -7,8 +7,8 @@ import type {
   PassChecks,
   SendOptions,
   VolumeCopier,
-} from "../../../../../../src/capabilities/volumes/board/transfer/ports.ts";
-import { assert } from "../../../../../../src/lib/assert.ts";
+} from "#capabilities/volumes/board/transfer/ports.ts";
+import { assert } from "#lib/assert.ts";
 
 export function linkOver(socket: Socket): CopyLink {
   socket.setNoDelay().on("error", () => {});

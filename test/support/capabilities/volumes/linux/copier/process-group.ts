@@ -4,9 +4,9 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { WhilePaused } from "../../../../../../src/capabilities/volumes/contract/volume-access.ts";
-import { assert } from "../../../../../../src/lib/assert.ts";
-import { parseMountTable } from "../../../../../../src/platform/host/volumes/mount-table.ts";
+import type { WhilePaused } from "#capabilities/volumes/contract/volume-access.ts";
+import { assert } from "#lib/assert.ts";
+import { parseMountTable } from "#platform/host/volumes/mount-table.ts";
 
 export class ProcessGroup implements AsyncDisposable {
   readonly path: string;
