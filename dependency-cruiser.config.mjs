@@ -122,9 +122,10 @@ const onlyLowerLayers = (layer, index) => ({
 
 /** Third-party packages and Node's built-ins belong to platform and daemon; these rooms may name these few. */
 const packages = {
+  lib: "pretty-bytes|leven",
   // Patterns of custom kinds come from strangers: RE2 is linear in time.
   api: "zod|re2js",
-  "api-machinery": "zod|yaml|re2js|@marcbachmann/cel-js|age-encryption",
+  "api-machinery": "zod|yaml|re2js|@marcbachmann/cel-js|age-encryption|rfc6902",
   protocol: "zod",
   apiserver: "zod|yaml|jose|ws",
   agent: "zod|tar-stream",
@@ -135,7 +136,7 @@ const packages = {
   store: "zod",
   network: "zod",
   client: "zod|yaml",
-  dashboard: "yaml|zod|preact|@preact/signals|uplot|@xterm/xterm|@xterm/addon-fit|@codemirror/[a-z-]+|@lezer/highlight",
+  dashboard: "pretty-bytes|yaml|zod|preact|@preact/signals|uplot|@xterm/xterm|@xterm/addon-fit|@codemirror/[a-z-]+|@lezer/highlight",
 };
 const builtins = {
   apiserver: "https|http|zlib|crypto|stream|net|tls|events",
@@ -160,14 +161,17 @@ const sideBuiltins = {
   cli: builtins.cli,
 };
 
+/** Small packages without I/O, which every room and side may use. */
+const commonPackages = "@exodus/bytes|ipaddr\\.js|p-limit|shlex";
+
 const noPackageBut = (name, path, allowed) => ({
   name: `${name}-packages`,
   severity: "error",
-  comment: `Third-party packages stay at the rim: ${name} may use ${allowed ?? "none"}. Declare a port and implement it in an adapter.`,
+  comment: `Third-party packages stay at the rim: ${name} may use ${allowed ?? "none"} beside the common ones. Declare a port and implement it in an adapter.`,
   from: { path, pathNot: tests },
   to: {
     path: "node_modules/",
-    ...(allowed ? { pathNot: `node_modules/(${allowed})/` } : {}),
+    pathNot: `node_modules/(${commonPackages}${allowed ? `|${allowed}` : ""})/`,
     dependencyTypesNot: ["type-only"],
   },
 });

@@ -118,7 +118,7 @@ function buildOptions(outdir: string, laterEntries: ReadonlySet<string> = new Se
     bundle: true,
     splitting: true,
     format: "esm",
-    target: ["chrome123", "firefox120", "safari17.5"],
+    target: ["chrome140", "firefox133", "safari18.2"],
     jsx: "automatic",
     jsxImportSource: "preact",
     minify: true,

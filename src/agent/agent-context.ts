@@ -6,7 +6,6 @@ import type { BoardService } from "#api/services/board-service.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Logger } from "#lib/logger.ts";
 import type { Random } from "#lib/random.ts";
-import type { Semaphore } from "#lib/semaphore.ts";
 import type { ReportItem } from "#protocol/board-link.ts";
 import type { Refusal } from "./admission/plan.ts";
 import type { ImageHistory } from "./disk/image-history.ts";
@@ -19,6 +18,7 @@ import type { Archiver, CloneRepository, Mounts } from "./ports/files.ts";
 import type { PodNetwork } from "./ports/network.ts";
 import type { Runtime } from "./ports/runtime.ts";
 import type { SliceView } from "./slice/slice-view.ts";
+import type { StartQueue } from "./start-queue.ts";
 import type { PodTokens } from "./tokens/pod-tokens.ts";
 import type { ClaimDriver } from "./volumes/claim-driver.ts";
 
@@ -44,7 +44,7 @@ export interface AgentContext {
   /** The board's architecture, `arm64`. */
   readonly arch: string;
   /** Limits how many containers the engine starts at the same time. */
-  readonly starts: Semaphore;
+  readonly starts: StartQueue;
   /** Removes unused images to free space for a new one. `bytes` is the size of the new image, if known. */
   readonly makeSpace: (bytes: number, options?: { readonly keepsTrash: boolean }) => Promise<void>;
   readonly onImagePulled: () => void;

@@ -5,7 +5,6 @@ import { isPodFinished } from "#api/kinds/pod-state.ts";
 import { imageUsesOf } from "#api/rules/images/pod-images.ts";
 import type { Latest } from "#lib/feed.ts";
 import { type Part, runPart } from "#lib/parts/part-loop.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { BoardAgent } from "./board-agent.ts";
 import type { BoardContext } from "./board-context.ts";
 import { freeSpaceOf } from "./disk/free-space.ts";
@@ -31,6 +30,7 @@ import type { PodNetwork } from "./ports/network.ts";
 import type { Runtime } from "./ports/runtime.ts";
 import { pressurePart } from "./pressure/relieve-pressure.ts";
 import { ServicePublisher } from "./services/service-publisher.ts";
+import { StartQueue } from "./start-queue.ts";
 import { MirrorPods } from "./static-pods/mirror-pods.ts";
 import { StaticPods } from "./static-pods/static-pods.ts";
 import { openStreams, type StreamPorts } from "./streams/open-streams.ts";
@@ -169,7 +169,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       events: reporter.events,
       paused,
       seccompDirectory: join(options.dataDir, "seccomp"),
-      starts: new Semaphore(parallelStartLimit(facts.memoryBytes)),
+      starts: new StartQueue(parallelStartLimit(facts.memoryBytes)),
       async makeSpace(bytes, { keepsTrash } = { keepsTrash: false }) {
         await makeSpace(keepsTrash ? { ...disk, spareSpace: undefined } : disk, signal, { bytes });
       },

@@ -2,8 +2,9 @@
  * Limits how many requests of boards run concurrently. In a rollout all boards send requests at once. A thousand
  * running requests survive V8's young-generation collection, which then takes a fifth of the time and much memory.
  */
+
+import pLimit from "p-limit";
 import type { Clock } from "#lib/clock.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 
 /** The maximum number of concurrent requests. High enough for the log to batch many of them into one disk write. */
 export const turnsMax = 64;
@@ -11,7 +12,7 @@ export const turnsMax = 64;
 export const turnMsMax = 1_000;
 
 export class Turns {
-  readonly #turns = new Semaphore(turnsMax);
+  readonly #turns = pLimit(turnsMax);
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -20,7 +21,7 @@ export class Turns {
 
   /** Runs `work` when a slot is free, in the order of the calls. `work` must not reject. */
   enqueue(work: () => Promise<void>): void {
-    void this.#turns.run(
+    void this.#turns(
       () =>
         new Promise<void>((endTurn) => {
           const cancel = this.#clock.after(turnMsMax, endTurn);

@@ -1,7 +1,7 @@
-import { toShellWord } from "#lib/quote-for-shell.ts";
+import { quote } from "shlex";
 
 /** The command that makes a shell use this kubeconfig. */
 export function kubeconfigLine(path: string): string {
   if (process.platform === "win32") return `$env:KUBECONFIG = '${path.replaceAll("'", "''")}'`;
-  return `export KUBECONFIG=${toShellWord(path)}`;
+  return `export KUBECONFIG=${quote(path)}`;
 }

@@ -1,4 +1,5 @@
 /** Parsers for the settings of the HTTP proxy. Their messages never repeat a value, which may hold a password. */
+import ipaddr from "ipaddr.js";
 import { UsageError } from "#lib/errors.ts";
 import { parseNetwork } from "#lib/ipv4.ts";
 import { percentDecode } from "#lib/percent-decode.ts";
@@ -36,6 +37,5 @@ export function proxyExceptionsParser(option: string): (text: string) => readonl
 }
 
 function isHostOrRange(entry: string): boolean {
-  const isIpv6Address = /^[\da-f:]+$/.test(entry) && URL.canParse(`http://[${entry}]`);
-  return isIpv6Address || /^[\w.-]+$/.test(entry) || parseNetwork(entry) !== undefined;
+  return ipaddr.IPv6.isValid(entry) || /^[\w.-]+$/.test(entry) || parseNetwork(entry) !== undefined;
 }

@@ -48,7 +48,6 @@ const same: readonly (readonly [string, (text: string) => Buffer])[] = [
   ["by Notepad, with a byte-order mark", (text) => Buffer.from(`\uFEFF${text.replaceAll("\n", "\r\n")}`)],
   ["by Notepad as Unicode", (text) => utf16(`\uFEFF${text.replaceAll("\n", "\r\n")}`)],
   ["as Unicode, big endian", (text) => utf16(`\uFEFF${text}`).swap16()],
-  ["as UTF-16 without a mark", utf16],
   ["without a last line end", (text) => Buffer.from(text.trimEnd())],
   ["with blanks behind its lines", (text) => Buffer.from(text.replaceAll("\n", "  \n"))],
   ["with blank lines at both ends", (text) => Buffer.from(`\n\n${text}\n \n`)],
@@ -57,6 +56,7 @@ const same: readonly (readonly [string, (text: string) => Buffer])[] = [
 ];
 const refused: readonly (readonly [string, (text: string) => Buffer, string])[] = [
   ["in a code page", (text) => Buffer.from(`# K\u00FCche\n${text}`, "latin1"), "save the file as UTF-8"],
+  ["as UTF-16 without a mark", utf16, "UTF-16 without a byte-order mark"],
   ["with no-break spaces", (text) => Buffer.from(text.replaceAll(/^( *\w+:) /gm, "$1\u00A0")), "no-break space"],
 ];
 

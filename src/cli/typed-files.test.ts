@@ -56,7 +56,7 @@ it("refuses a huge file, and a device that never ends", async () => {
   const huge = save("card.img", "");
   truncateSync(huge, 1_500_000_000);
   for (const path of [huge, "/dev/zero"]) {
-    expect(() => readManifests([path])).toThrow("it is larger than 32.0 MB");
-    await expect(readConfigurationFile(path)).rejects.toThrow("it is larger than 4.00 MB");
+    expect(() => readManifests([path])).toThrow("it is larger than 32 MB");
+    await expect(readConfigurationFile(path)).rejects.toThrow("it is larger than 4 MB");
   }
 });

@@ -1,4 +1,5 @@
 /** Parses, formats and compares IPv4 addresses and prefixes. */
+import ipaddr from "ipaddr.js";
 import { privateIpv4Networks } from "./private-networks.ts";
 
 export interface Prefix {
@@ -10,26 +11,14 @@ export interface Prefix {
 
 /** Reads `10.42.1.7`; undefined for anything else, leading zeros included. */
 export function parseAddress(text: string): number | undefined {
-  const parts = text.split(".");
-  if (parts.length !== 4) return undefined;
-  let address = 0;
-  for (const part of parts) {
-    if (!/^(0|[1-9]\d{0,2})$/.test(part)) return undefined;
-    const octet = Number(part);
-    if (octet > 255) return undefined;
-    address = address * 256 + octet;
-  }
-  return address;
+  if (!ipaddr.IPv4.isValidFourPartDecimal(text)) return undefined;
+  return ipaddr.IPv4.parse(text).octets.reduce((address, octet) => address * 256 + octet);
 }
 
 /** Reads `10.42.1.0/24`; undefined unless all bits after the prefix are zero. */
 export function parsePrefix(text: string): Prefix | undefined {
-  const match = /^([\d.]+)\/(0|[1-9]\d?)$/.exec(text);
-  if (match === null) return undefined;
-  const base = parseAddress(match[1] ?? "");
-  const bits = Number(match[2]);
-  if (base === undefined || bits > 32 || base % addressCount(bits) !== 0) return undefined;
-  return { base, bits };
+  const network = parseNetwork(text);
+  return network !== undefined && formatPrefix(network) === text ? network : undefined;
 }
 
 /** Reads `10.1.2.3/8` as `10.0.0.0/8`, as Kubernetes does; undefined for anything but IPv4. */

@@ -41,7 +41,6 @@ export function findPlaceholderProblem(bytes: Uint8Array): string | undefined {
 }
 
 function matchPlaceholder(placeholders: readonly Placeholder[], bytes: Uint8Array): string | undefined {
-  // Try UTF-8 too, because the zero byte with which git-crypt's files begin suggests UTF-16.
-  const texts = new Set([decodeLeniently(bytes), new TextDecoder().decode(bytes)]);
-  return placeholders.find(([pattern]) => [...texts].some((text) => pattern.test(text.trimStart())))?.[1];
+  const text = decodeLeniently(bytes).trimStart();
+  return placeholders.find(([pattern]) => pattern.test(text))?.[1];
 }

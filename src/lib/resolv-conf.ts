@@ -1,4 +1,5 @@
 /** Reads a board's `resolv.conf`, which many programs and people write. */
+import ipaddr from "ipaddr.js";
 import { parseAddress } from "./ipv4.ts";
 
 export interface ResolvConf {
@@ -33,16 +34,7 @@ export function parseResolvConf(text: string): ResolvConf {
 
 /** Whether the text is an IPv4 or IPv6 address. */
 export function isAddress(text: string): boolean {
-  return parseAddress(text) !== undefined || isIpv6(text.replace(/%[\w.-]+$/, ""));
-}
-
-/** Whether the text is an IPv6 address: eight groups, or fewer with one `::`. A final IPv4 address counts as two. */
-function isIpv6(text: string): boolean {
-  const end = text.slice(text.lastIndexOf(":") + 1);
-  const halves = (parseAddress(end) === undefined ? text : `${text.slice(0, -end.length)}0:0`).split("::");
-  const groups = halves.flatMap((half) => (half === "" ? [] : half.split(":")));
-  const isComplete = halves.length === 1 ? groups.length === 8 : halves.length === 2 && groups.length < 8;
-  return isComplete && groups.every((group) => /^[0-9a-f]{1,4}$/i.test(group));
+  return parseAddress(text) !== undefined || ipaddr.IPv6.isValid(text.replace(/%[\w.-]+$/, ""));
 }
 
 function isDomain(text: string): boolean {

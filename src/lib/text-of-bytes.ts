@@ -1,4 +1,5 @@
-/** Decodes the text of a file: UTF-8, or UTF-16 as Windows editors save it. */
+/** Decodes the text of a file: UTF-8, or UTF-16 with a byte-order mark, as Windows saves it. */
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 
 /** A file that cannot be read; the message has the reason and the line. */
 export class UnreadableTextError extends Error {
@@ -13,32 +14,22 @@ export class UnreadableTextError extends Error {
   }
 }
 
-const utf8 = new TextDecoder("utf-8", { fatal: true });
-
-/** Decodes the bytes and drops a byte-order mark. Throws `UnreadableTextError` if they are not valid UTF-8 or UTF-16. */
+/** Decodes the bytes and drops a byte-order mark. Throws `UnreadableTextError` for another encoding, or binary data. */
 export function textOfBytes(bytes: Uint8Array): string {
-  const encoding = detectEncoding(bytes);
-  try {
-    return (encoding === "utf-8" ? utf8 : new TextDecoder(encoding, { fatal: true })).decode(bytes);
-  } catch {
-    const before = new TextDecoder(encoding).decode(bytes).split("\uFFFD", 1)[0] ?? "";
-    const line = before.split(/\r\n?|\n/).length;
-    throw new UnreadableTextError("a character is not UTF-8: save the file as UTF-8", line);
-  }
+  const text = legacyHookDecode(bytes);
+  const refuseAt = (index: number, why: string) => {
+    const line = text.slice(0, index).split(/\r\n?|\n/).length;
+    throw new UnreadableTextError(`${why}: save the file as UTF-8`, line);
+  };
+  // The decoder writes this sign for invalid bytes, but a file may also have the sign itself.
+  const replaced = text.indexOf("\uFFFD");
+  if (replaced >= 0 && !bytes.toHex().endsWith(new TextEncoder().encode(text).toHex()))
+    refuseAt(replaced, "a character is not UTF-8");
+  if (text.includes("\0")) refuseAt(text.indexOf("\0"), "there is a zero byte, as in UTF-16 without a byte-order mark");
+  return text;
 }
 
-/** Decodes the bytes as text, and ignores an invalid encoding. The file's parser reports that later. */
+/** Decodes without refusing, for a look at what kind of file it is. Its parser reports a wrong encoding later. */
 export function decodeLeniently(bytes: Uint8Array): string {
-  try {
-    return textOfBytes(bytes);
-  } catch {
-    return new TextDecoder().decode(bytes);
-  }
-}
-
-/** Detects the encoding by the byte-order mark, or by the zero byte that ASCII letters have in UTF-16. */
-function detectEncoding([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
-  return "utf-8";
+  return legacyHookDecode(bytes);
 }

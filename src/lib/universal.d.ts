@@ -35,9 +35,6 @@ declare class URL {
   readonly searchParams: { keys(): Iterable<string>; getAll(name: string): string[] };
 }
 
-declare function btoa(latin1: string): string;
-declare function atob(base64: string): string;
-
 /** The part of Web Crypto that needs no random numbers. */
 declare const crypto: {
   readonly subtle: {

@@ -107,7 +107,7 @@ describe("the command", () => {
     const content = randomBytes(3_000_000);
     fs.writeFileSync(join(outside, "large"), content);
     expect((await bramble("put", "data", join(outside, "large"), "a/b/")).out).toBe("a/b/large in data is saved.\n");
-    expect((await bramble("ls", "data", "a/b")).out).toMatch(/NAME\n0666 .* 3.00 MB .* large\n$/);
+    expect((await bramble("ls", "data", "a/b")).out).toMatch(/NAME\n0666 .* 3 MB .* large\n$/);
     expect((await bramble("put", "data", join(outside, "secret"), "a")).out).toBe("a/secret in data is saved.\n");
     expect((await bramble("get", "data", "/a/b/large", join(outside, "back"))).code).toBe(0);
     expect(fs.readFileSync(join(outside, "back")).equals(content)).toBe(true);
@@ -365,7 +365,7 @@ describe("the trash", () => {
 it("lists a large folder in parts", async () => {
   const names = Array.from({ length: 1_200 }, (_, index) => `${index}`.padStart(4, "0"));
   for (const name of names) fs.writeFileSync(inClaim(name), "");
-  expect((await bramble("list", "data")).err).toBe("701 more follow: add --after='0499'\n");
+  expect((await bramble("list", "data")).err).toBe("701 more follow: add --after=0499\n");
   const { entries, more } = await files.list("", "0499");
   expect([entries.map(({ name }) => name), more]).toEqual([names.slice(500, 1_000), 201]);
 });

@@ -52,7 +52,7 @@ async function runAtSite(app: string, image: string): Promise<string> {
 
 async function expectSecondVersionForFewBytes(app: string, update: () => Promise<string>): Promise<void> {
   const before = await lab.bytes("s1");
-  expect(await update()).toMatch(/^ {2}s1: [\d.]+ kB instead of [89]\.\d+ MB$/m);
+  expect(await update()).toMatch(/^ {2}s1: [\d.]+ kB instead of [89](\.\d+)? MB$/m);
   expect((await lab.bytes("s1")).received - before.received).toBeLessThan(1e6);
   for (const { metadata } of await user.readyPods(2, `app=${app}`))
     expect(await user.kubectl(`exec ${metadata.name} -- cat /version`)).toBe("2");
@@ -72,7 +72,7 @@ it("a private registry's image comes from the voter, which runs no such pod", as
   for (const { status } of await user.readyPods(2, "app=kiosk"))
     expect(status.containerStatuses?.[0]?.imageID).toContain(second.root.digest);
   // Only one board has used the uplink for the layer.
-  await eventually(async () => expect(await user.bramble("uplink")).toMatch(/^together .* [89]\.\d+ MB$/m));
+  await eventually(async () => expect(await user.bramble("uplink")).toMatch(/^together .* [89](\.\d+)? MB$/m));
 });
 
 it("a loaded image comes as a difference, as its load has estimated", async () => {

@@ -105,7 +105,7 @@ describe("without a registry", () => {
     const archive = saved("shop.tar.gz", gzipSync(await dockerArchive(await shop("first"), "shop:1"), { level: 1 }));
     const printed = await bramble("image", "load", archive, "--board", "b2");
     expect(printed).toMatch(
-      /^shop:1 is loaded: build \w{12}, for \w+, 12\.\d MB, of which 12\.\d MB had to be sent\nIt is kept on b1, b2\.\n$/,
+      /^shop:1 is loaded: build \w{12}, for \w+, 12(\.\d)? MB, of which 12(\.\d)? MB had to be sent\nIt is kept on b1, b2\.\n$/,
     );
     await runEverywhere("shop", { image: "shop:1", imagePullPolicy: "Never" });
     expect(await versionsOf("shop")).toEqual(["first", "first", "first"]);
@@ -113,7 +113,7 @@ describe("without a registry", () => {
     expect([...ids]).toEqual([expect.stringMatching(/^docker-pullable:\/\/shop@sha256:/)]);
     await expect
       .poll(() => bramble("image", "list"), patiently)
-      .toMatch(/^shop:1 +\w{12} +12\.\d MB +\w+ +b1,b2 +b1,b2,b3 +2 of 2$/m);
+      .toMatch(/^shop:1 +\w{12} +12(\.\d)? MB +\w+ +b1,b2 +b1,b2,b3 +2 of 2$/m);
   });
 
   it("the next build is sent as a difference, and runs after a restart", async () => {

@@ -225,7 +225,7 @@ describe("trouble", () => {
     await page.goto(`${url}#/services`);
     await page.locator("tr", { hasText: "typo" }).getByText("no pods").waitFor();
     await page.goto(`${url}#/storage`);
-    await page.getByText("2.9 MiB, full").waitFor();
+    await page.getByText(/2\.[89]\d? MiB, full/).waitFor();
     expect(await bramble("status")).toMatch(
       /app\/backup +- +Down: its last run failed[\s\S]*warning: The Service default\/typo has no pods/,
     );

@@ -1,8 +1,8 @@
 /** A home with a voter on a cable, which is a lab's board, and the system of `wifi-system.ts` with its router. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { join as joinWords, quote } from "shlex";
 import { messageOf } from "#lib/errors.ts";
-import { quoteForShell } from "#lib/quote-for-shell.ts";
 import { runTool } from "#scripts/releasing/run-tool.ts";
 import type { Lab } from "#test/lab/lab.ts";
 import { boardAddress, lanNamespace } from "#test/lab/lab-names.ts";
@@ -58,7 +58,7 @@ export async function openWifiHome(
   let switchOff = await switchOn();
 
   // `boards add` runs the ssh that it finds in the path.
-  const ssh = `#!/bin/sh\nexec /usr/bin/ssh ${quoteForShell(...sshArguments(prepared))} "$@"\n`;
+  const ssh = `#!/bin/sh\nexec /usr/bin/ssh ${joinWords([...sshArguments(prepared)])} "$@"\n`;
   writeFileSync(join(scratch, "ssh"), ssh, { mode: 0o755 });
   const laptop = ["env", `PATH=${scratch}:${process.env["PATH"]}`, `HOME=${scratch}`, `KUBECONFIG=${lab.kubeconfig}`];
   const router = boardOn(lan, system, prepared, addressOf(routerHost));
@@ -68,7 +68,7 @@ export async function openWifiHome(
     release,
     addressOf,
     onRouter: router.run,
-    onBoard: (line) => router.run(`nsenter --target 1 --net sh -c ${quoteForShell(line)}`),
+    onBoard: (line) => router.run(`nsenter --target 1 --net sh -c ${quote(line)}`),
     onLaptop: (...words) => onLan(lan, [...laptop, join(release, `bramble-linux-${process.arch}`), ...words]),
     async cutPower() {
       await switchOff();

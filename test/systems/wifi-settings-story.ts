@@ -1,8 +1,8 @@
 /** The end of `wifi-story.ts`: an owner changes the board's Wi-Fi with a BoardSettings, and the router by hand. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { quote } from "shlex";
 import { expect } from "vitest";
-import { quoteForShell } from "#lib/quote-for-shell.ts";
 import { boardPaths } from "#test/lab/lab-names.ts";
 import { eventually } from "./fleet.ts";
 import { apply, expectServices, keepingPods, nextHost, voter } from "./wifi-checks.ts";
@@ -139,7 +139,7 @@ async function expectFirstNetwork(home: WifiHome): Promise<void> {
 }
 
 async function setRouter({ onRouter }: WifiHome, first: Network, second?: Network): Promise<void> {
-  const settings = quoteForShell(accessPointSettings(first, second));
+  const settings = quote(accessPointSettings(first, second));
   await onRouter(
     `printf %s ${settings} >${accessPointPath} && sync ${accessPointPath} && systemctl restart router-radio`,
   );

@@ -2,8 +2,10 @@
  * Records facts that engines do not keep: which images the agent has pulled, when an image came to the board, and when
  * it was last used. The record is written only after a pull of a new image, or after the removal of a pulled one.
  */
+
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import pLimit from "p-limit";
 import { z } from "zod";
 import { readBuildTag } from "#api/rules/images/image-name.ts";
 import { type Clock, kernelNow } from "#lib/clock.ts";
@@ -32,7 +34,7 @@ export class ImageHistory {
   #entries = new Map<string, Entry>();
   #hasListed = false;
   #isUnsaved = false;
-  #saving = Promise.resolve();
+  readonly #saves = pLimit(1);
 
   constructor(options: ImageHistoryOptions) {
     this.#options = options;
@@ -102,7 +104,7 @@ export class ImageHistory {
 
   /** Writes the history, one write at a time. A failed write (a full disk) is retried at the next listing. */
   #save(): Promise<void> {
-    this.#saving = this.#saving.then(async () => {
+    return this.#saves(async () => {
       if (!this.#isUnsaved) return;
       this.#isUnsaved = false;
       try {
@@ -114,6 +116,5 @@ export class ImageHistory {
         this.#options.log.warn("cannot write the record of images, will retry", { error: messageOf(thrown) });
       }
     });
-    return this.#saving;
   }
 }

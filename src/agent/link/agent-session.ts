@@ -2,6 +2,7 @@
  * The board's side of the link to its home voter. Every connection starts a session: the board sends the digest of its
  * slice, receives numbered changes, and repeats each report until it is acknowledged.
  */
+import pLimit from "p-limit";
 import { backoffMs } from "#lib/backoff.ts";
 import type { Clock } from "#lib/clock.ts";
 import { messageOf } from "#lib/errors.ts";
@@ -66,7 +67,7 @@ export class AgentSession {
   #cancelHello = () => {};
   /** Defined while the queue has only passing items, which wait for the next report. */
   #cancelWait: (() => void) | undefined;
-  #pending: Promise<void> = Promise.resolve();
+  readonly #inTurn = pLimit(1);
   #ended = false;
 
   constructor(options: SessionOptions) {
@@ -156,7 +157,7 @@ export class AgentSession {
   #onMessage(kind: DownKind, payload: Uint8Array): void {
     if (kind !== "slice" && kind !== "ack" && kind !== "part") return;
     // One message at a time: a slice is on disk before the next message is processed.
-    this.#pending = this.#pending.then(async () => {
+    void this.#inTurn(async () => {
       try {
         const text = kind === "part" ? this.#receivePart(payload) : new TextDecoder().decode(payload);
         if (text === undefined) return;

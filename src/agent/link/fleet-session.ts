@@ -1,4 +1,5 @@
 /** Keeps the board's Services and endpoints current: applies the voter's messages in order, and requests missing ones. */
+import pLimit from "p-limit";
 import { type BackoffLimits, backoffMs } from "#lib/backoff.ts";
 import type { Clock } from "#lib/clock.ts";
 import { messageOf } from "#lib/errors.ts";
@@ -24,7 +25,7 @@ export interface FleetSessionOptions {
 
 export class FleetSession {
   readonly #options: FleetSessionOptions;
-  #pending: Promise<void> = Promise.resolve();
+  readonly #inTurn = pLimit(1);
   #asked: FleetQuestion | undefined;
   #cancelTimer = () => {};
   /** True from sending `hello` until the connection is lost. */
@@ -34,7 +35,7 @@ export class FleetSession {
     this.#options = options;
     options.link.onMessage((kind, payload) => {
       // One message at a time: changes are on the disk before the next message is processed.
-      if (kind === "fleet") this.#pending = this.#pending.then(() => this.#handleMessage(payload));
+      if (kind === "fleet") void this.#inTurn(() => this.#handleMessage(payload));
     });
     options.link.onConnection((connected) => {
       if (!connected) this.end();

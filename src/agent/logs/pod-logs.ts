@@ -3,12 +3,12 @@ import { createWriteStream } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname, relative } from "node:path";
 import { pipeline } from "node:stream/promises";
+import pLimit from "p-limit";
 import type { UpkeepSettings } from "#api/rules/node-pressure/upkeep-settings.ts";
 import { kernelLeadMs, kernelNow } from "#lib/clock.ts";
 import { type KernelDate, kernelMs } from "#lib/dates.ts";
 import { messageOf } from "#lib/errors.ts";
 import { type Outcome, type PartContext, PartLoop } from "#lib/parts/part-loop.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { SteadyAges } from "#lib/steady-ages.ts";
 import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import { label } from "../pod/observed-pod.ts";
@@ -45,7 +45,7 @@ export class PodLogs {
   readonly #loop: PartLoop;
   readonly #ages: SteadyAges;
   /** Serializes file changes, because empty directories are removed. */
-  readonly #turns = new Semaphore(1);
+  readonly #turns = pLimit(1);
   #keptDirectory: string | undefined;
   #areLinked = false;
   #keptBytes = 0;
@@ -89,7 +89,7 @@ export class PodLogs {
   async dropKept(): Promise<void> {
     if (this.#keptBytes === 0) return;
     const directory = await this.keptDirectory();
-    await this.#turns.run(() => rm(directory, { recursive: true, force: true }));
+    await this.#turns(() => rm(directory, { recursive: true, force: true }));
     this.#keptBytes = 0;
     this.#options.log.info("removed the logs of deleted pods because the disk is full");
   }
@@ -102,7 +102,7 @@ export class PodLogs {
     const { runtime, linkDirectory } = this.#options;
     const outcome = await this.#removeLogsOverBudget();
     if (this.#areLinked) return outcome;
-    await this.#turns.run(async () => {
+    await this.#turns(async () => {
       const all = (await runtime.list(label.uid)).flatMap((container) => readLogMetadata(container) ?? []);
       await removeDeadLinks(linkDirectory);
       for (const container of all) await linkLog(linkDirectory, container);
@@ -125,7 +125,7 @@ export class PodLogs {
     );
     for (const { path } of surplus) {
       const levels = relative(root, dirname(path)).split("/").length;
-      await this.#turns.run(() => rm(path, { force: true }).then(() => removeIfEmpty(dirname(path), levels)));
+      await this.#turns(() => rm(path, { force: true }).then(() => removeIfEmpty(dirname(path), levels)));
     }
     const left = files.filter((file) => !surplus.has(file));
     // Logs saved during this clean-up may be counted twice until the next one.
@@ -147,13 +147,13 @@ export class PodLogs {
   async #unlinkContinuedLog(id: string | undefined): Promise<void> {
     const container = id === undefined ? undefined : await this.#findContainer(id);
     if (container === undefined) return;
-    await this.#turns.run(() => unlinkLog(this.#options.linkDirectory, container).catch(() => {}));
+    await this.#turns(() => unlinkLog(this.#options.linkDirectory, container).catch(() => {}));
   }
 
   /** Links the log of a started container. Never rejects, and no pod waits for it. */
   async #linkStartedLog(id: string): Promise<void> {
     try {
-      await this.#turns.run(async () => {
+      await this.#turns(async () => {
         const container = await this.#findContainer(id);
         if (container !== undefined) await linkLog(this.#options.linkDirectory, container);
       });
@@ -171,7 +171,7 @@ export class PodLogs {
     if (container === undefined) return;
     const root = await this.keptDirectory();
     const before = this.#keptBytes;
-    await this.#turns.run(async () => {
+    await this.#turns(async () => {
       await unlinkLog(linkDirectory, container).catch(() => {});
       if (budget.bytesMax === 0) return;
       await this.#keepLog(root, container).catch((thrown: unknown) =>

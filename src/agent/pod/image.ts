@@ -182,7 +182,7 @@ async function pullImage(
   return { name, ...(build !== undefined && { digest: build.digest }), sources: "" };
 }
 
-/** Formats the sources as `: 12.0 MB from docker.io, 40.1 MB from shed`. */
+/** Formats the sources as `: 12 MB from docker.io, 40.1 MB from shed`. */
 function formatSources(bytesFrom: FetchedImage["bytesFrom"]): string {
   const largest = [...bytesFrom].sort(([, one], [, other]) => other - one).slice(0, 3);
   return largest.map(([source, bytes], at) => `${at === 0 ? ":" : ","} ${byteText(bytes)} from ${source}`).join("");

@@ -22,6 +22,12 @@ function triedAt(reference: string, servers: readonly string[]): readonly string
 }
 
 describe("credentials for a registry", () => {
+  it.each(["utf8", "utf16le"] as const)("are read from a file with a byte-order mark, in %s", (encoding) => {
+    const file = Buffer.from('\uFEFF{"auths":{"localhost":{"username":"anna","password":"sträw"}}}\r\n', encoding);
+    const secret = { ...secretOf("", ""), data: { ".dockerconfigjson": file.toBase64() } };
+    expect(pullCredentials("localhost/tool", [secret])).toEqual([{ username: "anna", password: "sträw" }]);
+  });
+
   it.each([
     ["127.0.0.1:5000/farm/tool:1", ["127.0.0.1:5000"]],
     ["registry.example.com/farm/tool@sha256:0123", ["https://registry.example.com/v2/"]],

@@ -1,6 +1,8 @@
 /** Finds the credentials for an image's registry in a pod's pull Secrets. Pure. */
+
 import { z } from "zod";
 import type { Secret } from "#api/kinds/secret.ts";
+import { textOfBytes } from "#lib/text-of-bytes.ts";
 import type { RegistryCredential } from "../ports/images.ts";
 
 const entries = z.record(
@@ -50,7 +52,7 @@ function readLoginEntries({ metadata: { name }, data = {} }: Secret): readonly E
 }
 
 function readJson(base64 = ""): unknown {
-  return JSON.parse(Buffer.from(base64, "base64").toString("utf8"));
+  return JSON.parse(textOfBytes(Uint8Array.fromBase64(base64)));
 }
 
 /** Decodes `user:password` from base64. The password may contain colons. */

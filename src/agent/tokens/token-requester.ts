@@ -1,7 +1,8 @@
 /** Requests tokens from the home voter over the board's link. Each request is answered, refused, or times out. */
+
+import pLimit from "p-limit";
 import type { Clock } from "#lib/clock.ts";
 import type { Random } from "#lib/random.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { type AgentLink, type TokenAnswer, type TokenRequest, tokenAnswerSchema } from "#protocol/board-link.ts";
 import { VoterQuestions } from "../link/voter-questions.ts";
 
@@ -11,7 +12,7 @@ const questionsAtOnce = 8;
 
 export class TokenRequester {
   readonly #questions: VoterQuestions<TokenRequest, TokenAnswer>;
-  readonly #slots = new Semaphore(questionsAtOnce);
+  readonly #slots = pLimit(questionsAtOnce);
 
   constructor(link: AgentLink, clock: Clock, random: Random) {
     const kind = "token";
@@ -20,7 +21,7 @@ export class TokenRequester {
 
   /** Returns the token. Rejects if it is refused or no answer arrives, and at once if no voter is connected. */
   async requestToken(request: Omit<TokenRequest, "id">): Promise<string> {
-    const answer = await this.#slots.run(() => this.#questions.sendQuestion(request));
+    const answer = await this.#slots(() => this.#questions.sendQuestion(request));
     if (answer.type === "refused") throw new Error(answer.why);
     return answer.token;
   }

@@ -7,7 +7,7 @@ import { findDuplicate, splitValue } from "../managed-fields/divide.ts";
 import { type FieldType, fieldTypeOf } from "../managed-fields/field-type.ts";
 import { mergeApplied } from "../managed-fields/merge.ts";
 import { pathText } from "../managed-fields/path-element.ts";
-import { applyJsonPatch, isFailedTest } from "../patch/json-patch.ts";
+import { applyJsonPatch } from "../patch/json-patch.ts";
 import { celToJson, TypedObject } from "./functions/patches.ts";
 
 /**
@@ -54,12 +54,7 @@ export function applyTypedPatch(object: object, value: unknown): unknown {
     const type = given instanceof TypedObject ? given.type : typeOfElements(given);
     return { ...rest, ...(given !== undefined && { value: celToJson(given, type) }) };
   });
-  try {
-    return applyJsonPatch({ ...object }, operations);
-  } catch (thrown) {
-    if (isFailedTest(thrown)) return object;
-    throw thrown;
-  }
+  return applyJsonPatch({ ...object }, operations, { skipsIfTestFails: true });
 }
 
 /** Returns the type name of the objects in a list or map. */

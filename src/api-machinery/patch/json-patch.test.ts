@@ -18,7 +18,9 @@ describe("applyJsonPatch", () => {
     ['{"a":{"b":1}}', '[{"op":"copy","from":"/a","path":"/c"}]', '{"a":{"b":1},"c":{"b":1}}'],
     ['{"a":1}', '[{"op":"test","path":"/a","value":1},{"op":"remove","path":"/a"}]', "{}"],
     ['{"a/b":{"c~d":1}}', '[{"op":"replace","path":"/a~1b/c~0d","value":2}]', '{"a/b":{"c~d":2}}'],
-    ["{}", '[{"op":"add","path":"/__proto__","value":{"x":1}}]', '{"__proto__":{"x":1}}'],
+    ["{}", '[{"op":"add","path":"/a","value":{"__proto__":{"x":1}}}]', '{"a":{"__proto__":{"x":1}}}'],
+    ['{"a":[1,{},{}]}', '[{"op":"move","from":"/a/0","path":"/a/1/b"}]', '{"a":[{},{"b":1}]}'],
+    ['{"a":1}', '[{"op":"test","path":"/b","value":null}]', '{"a":1}'],
     ['{"a":1}', '[{"op":"replace","path":"","value":{"b":2}}]', '{"b":2}'],
   ])("%s with %s is %s", (target, patch, expected) => {
     expect(JSON.stringify(applyJsonPatch(json(target), json(patch)))).toBe(expected);
@@ -30,6 +32,9 @@ describe("applyJsonPatch", () => {
     ['[{"op":"replace","path":"/missing","value":1}]', "Invalid"],
     ['[{"op":"add","path":"/missing/deeper","value":1}]', "Invalid"],
     ['[{"op":"add","path":"/constructor/x","value":1}]', "Invalid"],
+    ['[{"op":"add","path":"/__proto__","value":{"x":1}}]', "Invalid"],
+    ['[{"op":"add","path":"/__proto__/x","value":1}]', "Invalid"],
+    ['[{"op":"remove","path":""}]', "Invalid"],
     ['[{"op":"add","path":"/list/5","value":1}]', "Invalid"],
     ['[{"op":"remove","path":"/list/-"}]', "Invalid"],
     ['[{"op":"move","from":"/o","path":"/o/inner"}]', "Invalid"],
@@ -40,6 +45,11 @@ describe("applyJsonPatch", () => {
     const target = json('{"a":1,"list":[],"o":{}}');
     expect(() => applyJsonPatch(target, json(patch))).toThrow(expect.objectContaining({ reason }));
     expect(target).toEqual({ a: 1, list: [], o: {} });
+  });
+
+  it("keeps an object that passes itself off as a list", () => {
+    const value = { constructor: String(Array), length: 3 };
+    expect(JSON.stringify(applyJsonPatch({}, [{ op: "add", path: "/a", value }]))).toBe(JSON.stringify({ a: value }));
   });
 
   it("stops copies that double the document again and again", () => {

@@ -1,4 +1,5 @@
-/** JSON patches (RFC 6902): a list of operations on paths, of which all happen or none. */
+/** JSON patches (RFC 6902), with Kubernetes' additions and a limit on their cost. All operations happen, or none. */
+import { applyPatch, Pointer } from "rfc6902";
 import { z } from "zod";
 import { ApiError } from "#api/api-error.ts";
 import { isPlainObject } from "#api/meta/schema.ts";
@@ -27,9 +28,10 @@ type Operation = z.infer<typeof operationSchema>;
 /**
  * Applies the operations in order and returns the patched document; the arguments are not changed. Throws `ApiError`:
  * `BadRequest` for a malformed patch, `Invalid` for an unknown operation, a missing path or a failed test, and
- * `RequestEntityTooLarge` beyond the size limits: each `copy` operation can double a document.
+ * `RequestEntityTooLarge` beyond the size limits: each `copy` operation can double a document. With
+ * `skipsIfTestFails`, a failed test returns the document as it is.
  */
-export function applyJsonPatch(document: JsonObject, patch: unknown): unknown {
+export function applyJsonPatch(document: JsonObject, patch: unknown, { skipsIfTestFails = false } = {}): unknown {
   if (!Array.isArray(patch)) throw ApiError.badRequest("not a JSON patch: it must be a list of operations");
   if (patch.length > operationsMax) throw ApiError.tooManyOperations(operationsMax, patch.length);
   refuseDeepNesting(patch);
@@ -37,7 +39,14 @@ export function applyJsonPatch(document: JsonObject, patch: unknown): unknown {
   // of operations times the size of the document.
   const root: Root = { value: copyJson(document), cost: new PatchCost() };
   // Parse each operation just before applying it, so that a patch that fails early costs little.
-  for (const [index, operation] of patch.entries()) applyOperation(root, parseOperation(operation, index));
+  for (const [index, operation] of patch.entries()) {
+    const parsed = parseOperation(operation, index);
+    if (parsed.op !== "test") applyOperation(root, parsed);
+    else if (!passesTest(root, parsed.path, parsed.value)) {
+      if (skipsIfTestFails) return document;
+      throw patchError(parsed.path, "the test failed");
+    }
+  }
   return root.value;
 }
 
@@ -51,128 +60,70 @@ function parseOperation(operation: unknown, index: number): Operation {
   throw ApiError.badRequest(`not a JSON patch: operation ${place}: ${issue?.message ?? ""}`);
 }
 
+/** Holds the document, so that the library can replace all of it like any field. */
 interface Root {
   value: unknown;
   /** The total cost of the operations so far. */
   readonly cost: PatchCost;
 }
 
-function applyOperation(root: Root, operation: Operation): void {
-  const { path } = operation;
-  switch (operation.op) {
-    case "add":
-      changeAt(root, path, { type: "add", value: copyJson(operation.value) });
-      break;
-    case "remove":
-      changeAt(root, path, { type: "remove" });
-      break;
-    case "replace":
-      changeAt(root, path, { type: "replace", value: copyJson(operation.value) });
-      break;
-    case "copy":
-      changeAt(root, path, { type: "add", value: copyJson(valueAt(root.value, operation.from), root.cost) });
-      break;
-    case "move": {
-      if (path.startsWith(`${operation.from}/`)) throw patchError(path, "an element cannot be moved into itself");
-      const value = valueAt(root.value, operation.from);
-      changeAt(root, operation.from, { type: "remove" });
-      changeAt(root, path, { type: "add", value });
-      break;
-    }
-    case "test":
-      if (operation.value === null && lacksField(root.value, path)) break;
-      if (!sameJson(valueAt(root.value, path), operation.value)) throw patchError(path, failedTest);
+function applyOperation(root: Root, operation: Exclude<Operation, { op: "test" }>): void {
+  const { op, path } = operation;
+  if (op === "remove") change(root, op, path);
+  else if (op === "add" || op === "replace") change(root, op, path, copyJson(operation.value));
+  else if (op === "copy") change(root, "add", path, copyJson(valueAt(root, operation.from), root.cost));
+  else {
+    if (path.startsWith(`${operation.from}/`)) throw patchError(path, "an element cannot be moved into itself");
+    const moved = valueAt(root, operation.from);
+    change(root, "remove", operation.from);
+    change(root, "add", path, moved);
   }
 }
 
-/** Whether the field at `pointer` is absent. Clients check this with a `test` operation for null. */
-function lacksField(document: unknown, pointer: string): boolean {
-  const parts = pointerParts(pointer);
-  const parent = valueAtParts(document, parts.slice(0, -1), pointer);
-  return parts.length > 0 && isPlainObject(parent) && !Object.hasOwn(parent, parts.at(-1) ?? "");
+/** A test for null also passes if the field is absent, as in Kubernetes. */
+function passesTest(root: Root, path: string, expected: unknown): boolean {
+  const { parent, value } = parsePointer(root, path).evaluate(root);
+  return (expected === null && value === undefined && isPlainObject(parent)) || sameJson(valueAt(root, path), expected);
 }
 
-const failedTest = "the test failed";
-
-/** Whether a patch was not applied because of one of its own tests. */
-export function isFailedTest(thrown: unknown): boolean {
-  return (
-    thrown instanceof ApiError && thrown.details?.causes?.some(({ message }) => message?.includes(failedTest)) === true
-  );
-}
-
-type Change = { readonly type: "add" | "replace"; readonly value: unknown } | { readonly type: "remove" };
-
-/** The parts of a JSON pointer (RFC 6901). */
-function pointerParts(pointer: string): string[] {
-  if (pointer === "") return [];
-  if (!pointer.startsWith("/")) throw ApiError.badRequest(`"${pointer}" is not a JSON pointer: it must start with "/"`);
-  return pointer
-    .slice(1)
-    .split("/")
-    .map((part) => part.replaceAll("~1", "/").replaceAll("~0", "~"));
-}
-
-function valueAt(document: unknown, pointer: string): unknown {
-  return valueAtParts(document, pointerParts(pointer), pointer);
-}
-
-function valueAtParts(document: unknown, parts: readonly string[], pointer: string): unknown {
-  let value = document;
-  for (const part of parts) {
-    if (Array.isArray(value)) value = value[parseIndex(value.length, part, pointer)];
-    else if (isPlainObject(value) && Object.hasOwn(value, part)) value = value[part];
-    else throw patchError(pointer, "there is nothing");
-  }
+function valueAt(root: Root, path: string): unknown {
+  const { parent, value } = parsePointer(root, path).evaluate(root);
+  if (value === undefined) throw missingError(path, parent);
   return value;
 }
 
-function changeAt(root: Root, pointer: string, change: Change): void {
-  const parts = pointerParts(pointer);
-  const last = parts.pop();
-  if (last === undefined) {
-    if (change.type === "remove") throw patchError(pointer, "the whole document cannot be removed");
-    root.value = change.value;
-    return;
+function change(root: Root, op: "add" | "remove" | "replace", path: string, value?: unknown): void {
+  if (op === "remove" && path === "") throw patchError(path, "the whole document cannot be removed");
+  const pointer = parsePointer(root, path, op === "add");
+  const parent: unknown = pointer.parent().get(root);
+  // Charge by the array's length, because an insertion or removal shifts all later elements.
+  if (Array.isArray(parent)) root.cost.spend(parent.length / movedElementsAtOnce);
+  // The library only makes the place. Its copy of a value would take a field `constructor` for the value's type.
+  const [failure] = applyPatch(root, [{ op, path: pointer.toString(), value: null }]);
+  if (failure) throw missingError(path, parent);
+  if (op !== "remove") pointer.set(root, value);
+}
+
+/** Returns the pointer into `root`, with plain indexes. Negative ones count from the end, as in Kubernetes. */
+function parsePointer(root: Root, path: string, isInsertion = false): Pointer {
+  if (!/^(\/|$)/.test(path)) throw ApiError.badRequest(`"${path}" is not a JSON pointer: it must start with "/"`);
+  const [, ...tokens] = Pointer.fromJSON(`/value${path}`).tokens;
+  const pointer = new Pointer();
+  let value: unknown = root;
+  for (const [at, token] of tokens.entries()) {
+    let key = token;
+    if (Array.isArray(value) && token === "-") key = `${value.length}`;
+    else if (Array.isArray(value) && /^-[1-9]\d*$/.test(token))
+      key = `${value.length + Number(token) + (isInsertion && at === tokens.length - 1 ? 1 : 0)}`;
+    pointer.push(key);
+    value = new Pointer(["", key]).get(value);
+    if (value === undefined && at < tokens.length - 1) throw missingError(path);
   }
-  const container = valueAtParts(root.value, parts, pointer);
-  if (Array.isArray(container)) {
-    // Charge by the array's length, because an insertion or removal shifts all later elements.
-    root.cost.spend(container.length / movedElementsAtOnce);
-    changeElement(container, last, change, pointer);
-  } else if (isPlainObject(container)) changeField(container, last, change, pointer);
-  else throw patchError(pointer, "there is nothing");
+  return pointer;
 }
 
-function changeElement(elements: unknown[], part: string, change: Change, pointer: string): void {
-  if (change.type === "add") elements.splice(insertionIndex(elements, part, pointer), 0, change.value);
-  else
-    elements.splice(
-      parseIndex(elements.length, part, pointer),
-      1,
-      ...(change.type === "replace" ? [change.value] : []),
-    );
-}
-
-function changeField(fields: Record<string, unknown>, name: string, change: Change, pointer: string): void {
-  if (!Object.hasOwn(fields, name) && change.type !== "add") throw patchError(pointer, "there is nothing");
-  if (change.type === "remove") Reflect.deleteProperty(fields, name);
-  // Use `defineProperty`, so that `__proto__` is set like any other field.
-  else
-    Object.defineProperty(fields, name, { value: change.value, enumerable: true, configurable: true, writable: true });
-}
-
-function insertionIndex(elements: readonly unknown[], part: string, pointer: string): number {
-  if (part === "-") return elements.length;
-  return parseIndex(elements.length + 1, part, pointer);
-}
-
-/** Parses an array index. Negative indexes count from the end, as in Kubernetes; RFC 6901 has none. */
-function parseIndex(count: number, part: string, pointer: string): number {
-  const given = /^(?:0|-?[1-9]\d{0,8})$/.test(part) ? Number(part) : count;
-  const index = given < 0 ? count + given : given;
-  if (index < 0 || index >= count) throw patchError(pointer, "there is no such element");
-  return index;
+function missingError(path: string, parent?: unknown): ApiError {
+  return patchError(path, Array.isArray(parent) ? "there is no such element" : "there is nothing");
 }
 
 function patchError(pointer: string, why: string): ApiError {

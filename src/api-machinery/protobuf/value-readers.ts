@@ -1,5 +1,3 @@
-/** Converts single Protocol Buffers values to JSON values. */
-import { base64OfBytes } from "#api/meta/base64.ts";
 import { bytesOf, MalformedProtobufError, utf8Text, type WireField, wireFields } from "./wire-reader.ts";
 
 /** Reads one value; returns undefined if JSON omits it. Throws `MalformedProtobufError`. */
@@ -10,7 +8,7 @@ export function readText(field: WireField): string {
 }
 
 export function readBase64(field: WireField): string {
-  return base64OfBytes(bytesOf(field));
+  return bytesOf(field).toBase64();
 }
 
 export function readNumber(field: WireField): number {

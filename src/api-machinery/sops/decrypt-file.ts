@@ -2,6 +2,7 @@
  * Decrypts a file of SOPS. Each value is replaced where it stands, so the file keeps its layout, and a message about
  * the plain file has the line of the encrypted one.
  */
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { ManifestFile } from "../manifests/objects-of-file.ts";
 import { type AgeKeys, recoverDataKey } from "./data-key.ts";
@@ -43,7 +44,7 @@ export async function decryptFile(file: ManifestFile, keys: AgeKeys): Promise<De
     throw missingMetadataError(createLineFinder(text)(text.indexOf("ENC[")));
   }
   const errors: unknown[] = [];
-  for (const original of listDotenvOriginals(text, file.bytes[0] === 0xef)) {
+  for (const original of listDotenvOriginals(text, getBOMEncoding(file.bytes) === "utf-8")) {
     try {
       return await decryptText(file, original, parseDotenvStore, keys);
     } catch (error) {

@@ -1,6 +1,5 @@
 /** Decrypts the values that SOPS has encrypted with one data key, and verifies their MAC. */
 import { RE2JS } from "re2js";
-import { bytesOfBase64 } from "#api/meta/base64.ts";
 import { concatenate } from "#lib/byte-arrays.ts";
 import { UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { StoredValue } from "./stored-file.ts";
@@ -26,10 +25,14 @@ export function createValueDecrypter(dataKey: Uint8Array): ValueDecrypter {
       const key = await crypto.subtle.importKey("raw", Uint8Array.from(dataKey), "AES-GCM", false, ["decrypt"]);
       const algorithm = {
         name: "AES-GCM",
-        iv: Uint8Array.from(bytesOfBase64(iv)),
+        iv: Uint8Array.fromBase64(iv),
         additionalData: encodeText(additionalData),
       };
-      const plain = await crypto.subtle.decrypt(algorithm, key, concatenate([bytesOfBase64(data), bytesOfBase64(tag)]));
+      const plain = await crypto.subtle.decrypt(
+        algorithm,
+        key,
+        concatenate([Uint8Array.fromBase64(data), Uint8Array.fromBase64(tag)]),
+      );
       return { bytes: new Uint8Array(plain), type };
     } catch {
       return undefined;
@@ -52,7 +55,7 @@ export async function decryptValues(
   const refuse = ({ path, start }: StoredValue, why: string) =>
     new UnreadableTextError(`the value of ${path.join(".")} ${why}`, findLine(start));
   const hashesAll = !/^true$/i.test(metadata.get("mac_only_encrypted") ?? "");
-  const hashed: Uint8Array[] = hashesAll ? [] : [bytesOfBase64(onlyEncryptedPrefix)];
+  const hashed: Uint8Array[] = hashesAll ? [] : [Uint8Array.fromBase64(onlyEncryptedPrefix)];
   const decrypted = new Map<StoredValue, PlainValue>();
   for (const value of values) {
     if (!value.text.startsWith("ENC[")) {
@@ -82,8 +85,7 @@ async function matchesMac(
 ): Promise<boolean> {
   const stored = await decrypt(metadata.get("mac") ?? "", metadata.get("lastmodified") ?? "");
   const digest = new Uint8Array(await crypto.subtle.digest("SHA-512", hashed));
-  const hex = Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
-  return stored !== undefined && new TextDecoder().decode(stored.bytes) === hex.toUpperCase();
+  return stored !== undefined && new TextDecoder().decode(stored.bytes) === digest.toHex().toUpperCase();
 }
 
 /** Whether the file's own rule asks for the value to be encrypted. False for a rule about comments. */

@@ -1,5 +1,5 @@
 /** Decrypts the SOPS files of one command or one commit. The keys and the cryptography are loaded for the first one. */
-import { base64OfBytes, base64OfText, bytesOfBase64, isBase64 } from "#api/meta/base64.ts";
+import { base64OfText, isBase64 } from "#api/meta/base64.ts";
 import { isPlainObject } from "#api/meta/schema.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { UsageError } from "#lib/errors.ts";
@@ -44,9 +44,9 @@ export class FileDecrypter {
       if (typeof value !== "string" || !isBase64(value)) continue;
       const { namespace, name } = object.metadata;
       const path = `${place}: Secret ${namespace ? `${namespace}/` : ""}${name}, key ${key}`;
-      const file = { path, bytes: bytesOfBase64(value) };
+      const file = { path, bytes: Uint8Array.fromBase64(value) };
       const plain = await this.decrypt(file);
-      if (plain !== file) data[key] = base64OfBytes(plain.bytes);
+      if (plain !== file) data[key] = plain.bytes.toBase64();
     }
     return { ...object, data };
   }
@@ -88,7 +88,7 @@ export class FileDecrypter {
       const whole = new TextDecoder().decode(result.bytes);
       const values = result.secrets === "all" ? [whole] : result.secrets.map(({ text }) => text);
       const words = values.flatMap((value) => value.split(/[\s="'\\]+/));
-      return [...values, ...words, ...values.map(base64OfText), base64OfBytes(result.bytes)];
+      return [...values, ...words, ...values.map(base64OfText), result.bytes.toBase64()];
     });
     return texts
       .filter(({ length }) => length >= hiddenLengthMin)

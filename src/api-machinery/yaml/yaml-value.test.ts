@@ -55,8 +55,9 @@ it.each([
 it("reads what Windows calls Unicode, and names the line of any other encoding", () => {
   const text = "a: ü\r\n";
   const little = Buffer.from(`\uFEFF${text}`, "utf16le");
-  for (const bytes of [little, Buffer.from(little).swap16(), little.subarray(2), Buffer.from(`\uFEFF${text}`)])
+  for (const bytes of [little, Buffer.from(little).swap16(), Buffer.from(`\uFEFF${text}`)])
     expect(textOfBytes(bytes)).toBe(text);
+  expect(textOfBytes(Buffer.from("\uFEFF# K\uFFFDche"))).toBe("# K\uFFFDche");
   expect(() => textOfBytes(Buffer.from("a: b\nc: K\xfcche\n", "latin1"))).toThrow(
     "not UTF-8: save the file as UTF-8 (line 2)",
   );

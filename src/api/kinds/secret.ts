@@ -1,8 +1,9 @@
 import { z } from "zod";
 import { ownValue } from "#lib/own-value.ts";
 import { parseJsonOrUndefined } from "#lib/parse-json.ts";
+import { decodeLeniently } from "#lib/text-of-bytes.ts";
 import { defineResource } from "../define-resource.ts";
-import { base64OfText, textOfBase64 } from "../meta/base64.ts";
+import { base64OfText, isBase64, textOfBase64 } from "../meta/base64.ts";
 import { objectMetaSchema } from "../meta/object-meta.ts";
 import { bytesMap, define, definitionPrefix, flag, isPlainObject, stringMap } from "../meta/schema.ts";
 import { typeMeta } from "../meta/type-meta.ts";
@@ -90,7 +91,7 @@ function validateContent({ data, type }: Secret): Cause[] {
   }
   const [key = ""] = type.startsWith("kubernetes.io/docker") ? (keysOfTypes.get(type) ?? []) : [];
   const content = ownValue(data, key);
-  if (content === undefined || isJsonObject(textOfBase64(content))) return [];
+  if (content === undefined || isJsonObject(content)) return [];
   return [
     invalid(
       `data[${key}]`,
@@ -100,9 +101,9 @@ function validateContent({ data, type }: Secret): Cause[] {
   ];
 }
 
-/** Whether the text is a JSON object. Like boards, it accepts a byte order mark and UTF-16. */
-function isJsonObject(text: string): boolean {
-  return isPlainObject(parseJsonOrUndefined(text.replace(/^[^{]{0,4}|\0/g, "")));
+/** Whether the value is a file with a JSON object, decoded as boards decode it. */
+function isJsonObject(base64: string): boolean {
+  return isBase64(base64) && isPlainObject(parseJsonOrUndefined(decodeLeniently(Uint8Array.fromBase64(base64))));
 }
 
 function pemWarnings(secret: Secret): string[] {

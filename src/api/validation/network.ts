@@ -1,5 +1,8 @@
 /** Validates addresses and ports. */
+
+import ipaddr from "ipaddr.js";
 import { z } from "zod";
+import { memoizeByText } from "#lib/memoize-by-text.ts";
 import { type Cause, invalid } from "./cause.ts";
 
 const addressLengthMax = 64;
@@ -26,17 +29,20 @@ export function validateTargetAddress(text: string, path: string): Cause[] {
   return why === undefined ? [] : [invalid(path, text, why)];
 }
 
-const unreachableRanges: readonly { readonly of: RegExp; readonly why: string }[] = [
-  { of: /^(0\.0\.0\.0|[0:]+)$/, why: "may not be unspecified (0.0.0.0 or ::)" },
-  { of: /^(127\.|[0:]*:0*1$)/, why: "may not be in the loopback range (127.0.0.0/8, ::1/128)" },
-  { of: /^(169\.254\.|fe[89ab])/, why: "may not be in the link-local range (169.254.0.0/16, fe80::/10)" },
-  { of: /^(224\.0\.0\.|ff02:)/, why: "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)" },
+const unreachableRanges = [
+  { of: ["0.0.0.0/32", "::/128"], why: "may not be unspecified (0.0.0.0 or ::)" },
+  { of: ["127.0.0.0/8", "::1/128"], why: "may not be in the loopback range (127.0.0.0/8, ::1/128)" },
+  { of: ["169.254.0.0/16", "fe80::/10"], why: "may not be in the link-local range (169.254.0.0/16, fe80::/10)" },
+  { of: ["224.0.0.0/24", "ff02::/16"], why: "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)" },
 ];
+const parseRange = memoizeByText((text) => ipaddr.parseCIDR(text));
 
-function findForbiddenRange(address: string): string | undefined {
-  // Treat an IPv4-mapped IPv6 address as the IPv4 address.
-  const plain = address.toLowerCase().replace(/^[0:]*:ffff:(?=\d+\.)/, "");
-  return unreachableRanges.find(({ of }) => of.test(plain))?.why;
+function findForbiddenRange(text: string): string | undefined {
+  // This treats an IPv4-mapped IPv6 address as the IPv4 address.
+  const address = ipaddr.process(text);
+  return unreachableRanges.find(
+    ({ of }) => ipaddr.subnetMatch(address, { in: of.map((range) => parseRange(range)) }) === "in",
+  )?.why;
 }
 
 export function validateCidr(text: string, path: string): Cause[] {

@@ -2,8 +2,8 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import { createGzip } from "node:zlib";
+import pLimit, { type LimitFunction } from "p-limit";
 import type { Clock } from "#lib/clock.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { nextTurn } from "../next-turn.ts";
 import type { Piece, WrittenJson } from "../rendering/written-json.ts";
 import { gzipBytesMin, gzipLevel, type HttpReply, replyHeaders, sendReply, takesGzip } from "./send-reply.ts";
@@ -25,14 +25,14 @@ interface Held {
  * clients are disconnected only when other requests wait for that space.
  */
 export class ResponseBudget {
-  readonly #reads: Semaphore;
+  readonly #reads: LimitFunction;
   readonly #held = new Set<Held>();
   #heldBytes = 0;
   readonly #waiting: (() => void)[] = [];
 
   /** `readsAtOnce` limits concurrent reads. They may exceed the memory limit, as a size is known only after its read. */
   constructor(readsAtOnce: number) {
-    this.#reads = new Semaphore(readsAtOnce);
+    this.#reads = pLimit(readsAtOnce);
   }
 
   /** Whether a read waits for space. */
@@ -42,8 +42,8 @@ export class ResponseBudget {
 
   /** Calls `read` once there is space. The result takes up space until `release` is called with it. */
   async readWithinBudget<Part extends Held>(read: () => Promise<Part>): Promise<Part> {
-    const hasToWait = this.#reads.isFull;
-    return this.#reads.run(async () => {
+    const hasToWait = this.#reads.activeCount === this.#reads.concurrency;
+    return this.#reads(async () => {
       // Yield to the event loop between reads, above all for heartbeats.
       if (hasToWait) await nextTurn();
       while (this.#heldBytes >= heldBytesMax) await new Promise<void>((resolve) => this.#waiting.push(resolve));

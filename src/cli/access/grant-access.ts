@@ -1,7 +1,9 @@
 /** `bramble access grant`: a kubeconfig with one role, which can be revoked by its name. */
+
 import { namespaceResource } from "#api/kinds/namespace.ts";
 import { clusterRoleResource } from "#api/kinds/rbac/cluster-role.ts";
 import { roleResource } from "#api/kinds/rbac/role.ts";
+import { base64OfText } from "#api/meta/base64.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { createSender } from "#client/reply.ts";
 import { hostOf } from "#lib/endpoint.ts";
@@ -49,7 +51,7 @@ export async function grantAccess(
     kind: "Config",
     clusters: places.map(({ cluster, server }) => ({
       name: cluster,
-      cluster: { server: `https://${server}`, "certificate-authority-data": btoa(caPem) },
+      cluster: { server: `https://${server}`, "certificate-authority-data": base64OfText(caPem) },
     })),
     users: [{ name: user, user: { token } }],
     contexts: places.map(({ cluster, context }) => ({

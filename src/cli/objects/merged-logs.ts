@@ -1,7 +1,8 @@
 /** Prints the logs of many containers as one, for `bramble logs` and `bramble compose logs`. */
+
+import pLimit from "p-limit";
 import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import type { LogLine, LogListing, LogRead, LogSource } from "#protocol/merged-logs/log-source.ts";
 import { type MergeOutcome, mergeLogs } from "#protocol/merged-logs/merge-logs.ts";
 import type { CliContext } from "../cli-actions.ts";
@@ -41,7 +42,7 @@ export async function printMergedLogs(
     search,
     limitBytes,
     lineLengthMax,
-    liveStreams: new Semaphore(liveStreamsMax),
+    liveStreams: pLimit(liveStreamsMax),
     readsMax: follow ? readsWhileFollowingMax : readsMax,
     batchLengthMax,
   };

@@ -107,7 +107,7 @@ describe("the first boot", () => {
     const card = await boot(fleet);
     await truncate(join(card.bootDir, "bramble.yaml"), 1_500_000_000);
     await expect(card.start()).rejects.toThrow(UsageError);
-    expect(await card.onCard("bramble-error.txt")).toContain("bramble.yaml cannot be read (it is larger than 4.00 MB");
+    expect(await card.onCard("bramble-error.txt")).toContain("bramble.yaml cannot be read (it is larger than 4 MB");
   });
 
   it("overwrites the blocks that held the token, and notes the removal once", async () => {

@@ -1,6 +1,7 @@
 /** Prepares a running board for the fleet's new CA, and asks it to restart its services. */
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
+import pLimit from "p-limit";
 import { messageOf, OperationalError } from "#lib/errors.ts";
 import type { Board } from "#platform/board/board.ts";
 import { listApiWays } from "#platform/host/api-ways.ts";
@@ -19,7 +20,7 @@ const pauseMsMax = 60_000;
 /** The retry state, by voter's host. `nextMs` is infinite while an attempt is running. */
 const attempts = new Map<string, { readonly nextMs: number; readonly pauseMs: number }>();
 /** Preparations run one after the other, because they write the same file. */
-let preparing: Promise<unknown> = Promise.resolve();
+const preparations = pLimit(1);
 
 /** Asks a voter with an unknown CA whether the fleet was rekeyed, and switches to the new CA if so. Never rejects. */
 export async function followVoter(board: Board, host: string): Promise<void> {
@@ -53,9 +54,7 @@ async function fetchByAnyWay({ directory, identity }: Board, broker: string): Pr
 
 /** Switches to the newest CA of `succession`. If that has no certificate for this board, requests one from `brokers`. */
 export function followRekey(board: Board, succession: Succession, brokers: readonly string[]): Promise<void> {
-  const prepared = preparing.then(() => prepareRekey(board, succession, brokers));
-  preparing = prepared.catch(() => {});
-  return prepared;
+  return preparations(() => prepareRekey(board, succession, brokers));
 }
 
 async function prepareRekey(board: Board, succession: Succession, brokers: readonly string[]): Promise<void> {

@@ -1,6 +1,8 @@
 /** Saves which entities a voter has announced to Home Assistant, because its own broker forgets them at a restart. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import pLimit from "p-limit";
 import { z } from "zod";
 import { hasErrorCode, messageOf } from "#lib/errors.ts";
 import type { Logger } from "#lib/logger.ts";
@@ -20,13 +22,13 @@ export function openAnnouncedEntities(dataDir: string, log: Logger): AnnouncedEn
   } catch (error) {
     if (!hasErrorCode(error, "ENOENT")) warn(error);
   }
-  let writing = Promise.resolve();
+  const inTurn = pLimit(1);
   let isDue = false;
   const entities = new AnnouncedEntities(jsonAs(fileSchema, text), () => {
     // The first reader gets all devices at once, which makes one write.
     if (isDue) return;
     isDue = true;
-    writing = writing.then(() => {
+    void inTurn(() => {
       isDue = false;
       return writeWhole(path, JSON.stringify(entities.keys)).catch(warn);
     });

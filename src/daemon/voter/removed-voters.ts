@@ -2,6 +2,7 @@
  * The ids of the voters that were removed. Their certificates stay valid until a rekey, and Raft listens to voters that
  * it does not know yet, so only this record tells a removed voter from a new one.
  */
+import pLimit from "p-limit";
 import { z } from "zod";
 import { followPrefix } from "#apiserver/storage/follow-prefix.ts";
 import { delay } from "#lib/clock.ts";
@@ -47,13 +48,13 @@ export class RemovedVoters {
 
     // Every voter notes the members, because a leader that removes itself leaves the record to the next one.
     const seen = new Set<string>();
-    let recording = Promise.resolve();
+    const inTurn = pLimit(1);
     const noteMembers = () => {
       for (const { id } of store.members) seen.add(id);
       const { leadership } = store;
       if (leadership.role !== "leader" || listDeparted(store, seen).every((id) => this.#ids.includes(id))) return;
       const term = AbortSignal.any([signal, leadership.signal]);
-      recording = recording.then(() => keepRecording(store, seen, environment, term));
+      void inTurn(() => keepRecording(store, seen, environment, term));
     };
     noteMembers();
     store.onMembers(noteMembers);

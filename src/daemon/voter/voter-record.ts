@@ -2,8 +2,10 @@
  * A file which records that this voter has had a Raft log, and who the other voters were. If the file exists without a
  * log, the log was lost, and the voter's votes and acknowledgements with it.
  */
+
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import pLimit from "p-limit";
 import { z } from "zod";
 import { jsonAs } from "#lib/parse-json.ts";
 import { writeDurably } from "#platform/host/write-durably.ts";
@@ -32,7 +34,7 @@ export function parseVoterRecord(text: string): VoterRecord | undefined {
 /** Keeps the record up to date: writes it once the log has an entry, and whenever the members change. */
 export function maintainVoterRecord(store: ReplicatedVoter, dataDir: string): void {
   let written = "";
-  let writing: Promise<void> = Promise.resolve();
+  const inTurn = pLimit(1);
   const keep = () => {
     // Write no record while the log is empty: a new voter has no data to lose yet.
     if (lastIndex(store.raft.log) === 0) return;
@@ -40,7 +42,7 @@ export function maintainVoterRecord(store: ReplicatedVoter, dataDir: string): vo
     const text = formatRecord({ voterId: store.self, others });
     if (text === written) return;
     written = text;
-    writing = writing.then(() => writeUnlessSame(voterRecordPath(dataDir), text));
+    void inTurn(() => writeUnlessSame(voterRecordPath(dataDir), text));
   };
   keep();
   store.onMembers(keep);

@@ -112,8 +112,7 @@ export class KubeApi {
 
   /** The token as a WebSocket protocol, because browsers cannot set headers there. */
   get bearerProtocol(): string {
-    const bytes = Array.from(new TextEncoder().encode(this.#token), (byte) => String.fromCharCode(byte)).join("");
-    const encoded = btoa(bytes).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+    const encoded = new TextEncoder().encode(this.#token).toBase64({ alphabet: "base64url", omitPadding: true });
     return `base64url.bearer.authorization.k8s.io.${encoded}`;
   }
 

@@ -1,4 +1,5 @@
 /** The MQTT 3.1.1 packets that a subscriber sends and receives. Pure. */
+import { concatenate } from "#lib/byte-arrays.ts";
 
 export type Incoming =
   | { readonly type: "connack"; readonly code: number }
@@ -44,7 +45,7 @@ export class PacketReader {
   #rest: Uint8Array = new Uint8Array();
 
   read(bytes: Uint8Array): readonly Incoming[] {
-    const all = this.#rest.length === 0 ? bytes : concatBytes(this.#rest, bytes);
+    const all = this.#rest.length === 0 ? bytes : concatenate([this.#rest, bytes]);
     const packets: Incoming[] = [];
     let at = 0;
     for (;;) {
@@ -121,11 +122,4 @@ function encodeUint16(value: number): [number, number] {
 
 function readUint16(bytes: Uint8Array, at: number): number {
   return ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0);
-}
-
-function concatBytes(one: Uint8Array, other: Uint8Array): Uint8Array {
-  const all = new Uint8Array(one.length + other.length);
-  all.set(one);
-  all.set(other, one.length);
-  return all;
 }

@@ -1,4 +1,5 @@
 /** Formats values for people. */
+import prettyBytes from "pretty-bytes";
 
 const second = 1000;
 const minute = 60 * second;
@@ -19,13 +20,9 @@ export function formatAgo(ageMs: number): string {
   return ageMs < second ? "now" : `${formatAge(ageMs)} ago`;
 }
 
-const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-
 /** Formats a size, such as `1.5 GiB` or `640 KiB`. */
 export function formatBytes(bytes: number): string {
-  const power = Math.min(bytes < 1 ? 0 : Math.floor(Math.log2(bytes) / 10), units.length - 1);
-  const value = bytes / 1024 ** power;
-  return `${value < 10 && power > 0 ? value.toFixed(1) : value.toFixed(0)} ${units[power]}`;
+  return prettyBytes(Math.round(bytes), { binary: true });
 }
 
 /** Formats a fraction as a percentage, such as `42 %`. */

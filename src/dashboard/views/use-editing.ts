@@ -1,7 +1,6 @@
 /** The state of the manifest editor: the user's text, and the result of its last preview or apply. */
 import { useSignal } from "@preact/signals";
 import { useContext, useEffect, useRef } from "preact/hooks";
-import { base64OfBytes, bytesOfBase64 } from "#api/meta/base64.ts";
 import { hasStatus, httpStatus } from "#api/send-request.ts";
 import { UsageError } from "#lib/errors.ts";
 import { textOfBytes } from "#lib/text-of-bytes.ts";
@@ -136,9 +135,9 @@ async function readFiles(
 }
 
 function encodeFiles(files: Files): Input["beside"] {
-  return Object.fromEntries(Array.from(files, ([name, bytes]) => [name, base64OfBytes(bytes)]));
+  return Object.fromEntries(Array.from(files, ([name, bytes]) => [name, bytes.toBase64()]));
 }
 
 function decodeFiles(files: Input["beside"]): Files {
-  return new Map(Object.entries(files).map(([name, base64]) => [name, bytesOfBase64(base64)]));
+  return new Map(Object.entries(files).map(([name, base64]) => [name, Uint8Array.fromBase64(base64)]));
 }

@@ -1,4 +1,5 @@
 /** Checks whether a firewall drops packets that Bramble needs, and suggests commands that allow them. */
+import { quote } from "shlex";
 import { addressAt, parsePrefix } from "#lib/ipv4.ts";
 import type { Fault } from "#lib/parts/fault.ts";
 import type { HostFacts, Wanted } from "../facts.ts";
@@ -209,7 +210,7 @@ function iptablesCommand({ opening, chain }: Blocked): string {
 }
 
 function nftCommand(table: FilterTable, { opening, chain }: Blocked): string {
-  const place = [...table.name.split(" "), chain.name].map(quoteForShell).join(" ");
+  const place = [...table.name.split(" "), chain.name].map(quote).join(" ");
   const insert = (match: string) => `nft insert rule ${place} ${match} accept`;
   if (opening.kind === "port") return insert(`${opening.protocol} dport ${opening.port}`);
   if (opening.kind !== "to") return insert(`iifname ${opening.link}`);
@@ -217,10 +218,6 @@ function nftCommand(table: FilterTable, { opening, chain }: Blocked): string {
   return [`ct status dnat`, `ct state established,related`]
     .map((match) => insert(`oifname ${opening.link} ${match}`))
     .join(" && ");
-}
-
-function quoteForShell(text: string): string {
-  return /^[\w.-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 
 function distinct<T>(items: readonly T[]): readonly T[] {

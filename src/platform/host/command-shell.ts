@@ -3,9 +3,9 @@
  * pauses a voter for 6 ms, but the shell for less than 1 ms.
  */
 
+import { join as joinWords } from "shlex";
 import { assert } from "#lib/assert.ts";
 import { OperationalError } from "#lib/errors.ts";
-import { quoteForShell } from "#lib/quote-for-shell.ts";
 import { type Command, killProcessGroup, type StartedProcess, startProcess } from "./child-process.ts";
 import { CommandError, commandEnvironment, type RunCommand, runCommand } from "./run-command.ts";
 
@@ -105,7 +105,7 @@ function openShell(): RunCommand {
 /** Builds a script that runs the command, then prints its status, its output and a NUL byte as terminator. */
 function buildScript(command: readonly string[], input: string): string {
   assert(!input.split("\n").includes(inputEnd), `no input has a line ${inputEnd}`);
-  const quoted = quoteForShell(...command);
+  const quoted = joinWords([...command]);
   const lines = input === "" || input.endsWith("\n") ? input : `${input}\n`;
   return `output=$(${quoted} 2>&1 <<'${inputEnd}'\n${lines}${inputEnd}\n); printf '%s %s\\000' "$?" "$output"\n`;
 }

@@ -2,9 +2,10 @@
  * Merges the logs of any number of containers on a bounded number of streams. A follower keeps a stream open for as many
  * as it may, and asks the others for their new lines in each round. One log's trouble delays no other.
  */
+
+import pLimit, { type LimitFunction } from "p-limit";
 import { ApiError } from "#api/api-error.ts";
 import { messageOf } from "#lib/errors.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { untilAborted } from "#lib/until-aborted.ts";
 import { isAnswerOfBoard, LogReader, type ReaderContext, type ReadOptions } from "./log-reader.ts";
 import type { LogLine, LogListing, LogPort, LogSource } from "./log-source.ts";
@@ -12,7 +13,7 @@ import { SortedBatches } from "./sorted-batches.ts";
 
 export interface MergeOptions extends ReadOptions {
   /** The streams that may stay open. Several merges may share them. */
-  readonly liveStreams: Semaphore;
+  readonly liveStreams: LimitFunction;
   /** The most reads at once, beside those. */
   readonly readsMax: number;
   readonly batchLengthMax: number;
@@ -77,8 +78,8 @@ class LogMerge {
   readonly #output: MergeOutput;
   readonly #stop: AbortController;
   readonly #batches: SortedBatches;
-  readonly #reads: Semaphore;
-  readonly #retries = new Semaphore(retriesMax);
+  readonly #reads: LimitFunction;
+  readonly #retries = pLimit(retriesMax);
   readonly #logs = new Map<string, Log>();
   readonly #boardsInTrouble = new Set<string>();
 
@@ -90,7 +91,7 @@ class LogMerge {
     this.#options = options;
     this.#output = output;
     this.#stop = stop;
-    this.#reads = new Semaphore(options.readsMax);
+    this.#reads = pLimit(options.readsMax);
   }
 
   get outcome(): MergeOutcome {
@@ -160,14 +161,21 @@ class LogMerge {
     try {
       // A board that returns gets one round to report the restarts that it had meanwhile.
       const isReturning = mayStay && log.trouble !== undefined;
-      await (log.failures > 0 ? this.#retries : this.#reads).run(async () => {
+      await (log.failures > 0 ? this.#retries : this.#reads)(async () => {
         signal.throwIfAborted();
         await (isReturning ? reader.probe(source) : reader.catchUp(source));
       });
       log.failures = 0;
       this.#setTrouble(log, undefined);
-      if (mayStay && !isReturning && source.isRunning && !reader.isFlooding && !reader.isAtLimit && !liveStreams.isFull)
-        await liveStreams.run(() => this.#follow(reader, source));
+      if (
+        mayStay &&
+        !isReturning &&
+        source.isRunning &&
+        !reader.isFlooding &&
+        !reader.isAtLimit &&
+        liveStreams.activeCount < liveStreams.concurrency
+      )
+        await liveStreams(() => this.#follow(reader, source));
     } catch (thrown) {
       if (signal.aborted) return;
       if (isRefusal(thrown)) return this.#stop.abort(thrown);

@@ -1,12 +1,12 @@
 /** Pods that cannot be scheduled, one problem for each workload, and pods that take too long to start. Pure. */
 
+import { quote } from "shlex";
 import type { Pod } from "#api/kinds/pod.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { parseTime } from "#api/meta/time.ts";
 import { nameApplication } from "#api/rules/applications/application-name.ts";
 import { podOwner } from "#api/rules/pod-owner.ts";
 import { isFromFuture } from "#lib/dates.ts";
-import { toShellWord } from "#lib/quote-for-shell.ts";
 import { findFailureReason } from "../topics/pod-trouble.ts";
 import { type Application, formatApplication } from "../verdicts/application.ts";
 import type { Trouble } from "./trouble.ts";
@@ -96,7 +96,7 @@ function pendingStateOf(pod: Pod, isOffline: (node: string) => boolean) {
 }
 
 function unscheduledTrouble({ namespace, resource, name, count, since, message }: Unscheduled, shown: string): Trouble {
-  const command = `bramble describe -n ${namespace} ${toShellWord(`${resource}/${name}`)}`;
+  const command = `bramble describe -n ${namespace} ${quote(`${resource}/${name}`)}`;
   return {
     severity: "warning",
     title: `${count === 1 ? "A pod" : `${count} pods`} of ${shown} cannot be scheduled`,

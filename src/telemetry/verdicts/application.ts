@@ -1,12 +1,12 @@
 /** A workload with its verdict, and the facts behind the verdict. */
 
+import { quote } from "shlex";
 import type { SkippedRuns } from "#api/kinds/batch/cron-job.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { Service } from "#api/kinds/service.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { nameWorkload } from "#api/rules/applications/application-name.ts";
 import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
-import { toShellWord } from "#lib/quote-for-shell.ts";
 import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import type { FailedRun } from "./failed-run.ts";
 import type { Judgement } from "./judge.ts";
@@ -52,7 +52,7 @@ export function formatApplication(application: Application): string {
 /** The words for a command: `-n kiosk app/kiosk`, or the workload if it is not its application's only one. */
 export function formatCommandTarget({ namespace, resource, name, rollout, hasSiblings }: Application): string {
   const group = hasSiblings === false ? rollout.application : undefined;
-  return `-n ${namespace} ${group === undefined ? `${resource}/${name}` : toShellWord(`app/${group.name}`)}`;
+  return `-n ${namespace} ${group === undefined ? `${resource}/${name}` : quote(`app/${group.name}`)}`;
 }
 
 /** Whether a Service's selector matches the labels. A Service without a selector matches nothing. */

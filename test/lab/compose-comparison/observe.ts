@@ -1,6 +1,6 @@
 /** Collects what the containers of a project observe, in words that do not depend on the run. */
 
-import { quoteForShell } from "#lib/quote-for-shell.ts";
+import { join as joinWords } from "shlex";
 import { runCommand } from "#platform/host/run-command.ts";
 import { busyboxPath } from "#scripts/write-image.ts";
 import type { Lab } from "../lab.ts";
@@ -52,7 +52,7 @@ export async function observeProject(project: Project, moment: Moment): Promise<
     }
     const names = ["*", probe.service, ...listParts(project.services[probe.service])];
     const wanted = ["LAN.254", ...names.flatMap((each) => project.reach[each] ?? [])];
-    return askProbe(probe, quoteForShell("observe", ...resolveTargets(wanted, project, moment)));
+    return askProbe(probe, joinWords(["observe", ...resolveTargets(wanted, project, moment)]));
   };
   const entries = Object.entries(observeStates(project, moment)).map(async ([name, state]) => [
     name,

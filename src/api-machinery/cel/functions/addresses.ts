@@ -1,30 +1,22 @@
 /** IP addresses and ranges in expressions: `cidr("10.0.0.0/8").containsIP("10.1.2.3")`. */
+
 import type { Environment } from "@marcbachmann/cel-js";
+import ipaddr from "ipaddr.js";
+import { isIpAddress } from "#api/validation/network.ts";
 
 const sync = { async: false } as const;
 const addressName = "net.IP";
 const rangeName = "net.CIDR";
 
 class CelAddress {
-  readonly family: 4 | 6;
-  readonly bits: bigint;
+  readonly ip: ipaddr.IPv4 | ipaddr.IPv6;
 
-  constructor(family: 4 | 6, bits: bigint) {
-    this.family = family;
-    this.bits = bits;
+  constructor(ip: ipaddr.IPv4 | ipaddr.IPv6) {
+    this.ip = ip;
   }
 
   toString(): string {
-    const { family, bits } = this;
-    const groups = (count: number, width: bigint) =>
-      Array.from({ length: count }, (_, at) => (bits >> (BigInt(count - 1 - at) * width)) & ((1n << width) - 1n));
-    if (family === 4) return groups(4, 8n).join(".");
-    // `URL` converts an IPv6 address to its canonical form.
-    return new URL(
-      `http://[${groups(8, 16n)
-        .map((group) => group.toString(16))
-        .join(":")}]`,
-    ).hostname.slice(1, -1);
+    return this.ip.toString();
   }
 }
 
@@ -73,8 +65,7 @@ export function addAddressFunctions(environment: Environment): void {
   add("ip(string): IP_", known);
   add("isIP(string): bool", (text: string) => parseAddress(text) !== undefined);
   add("string(IP_): string", String);
-  add("IP_.family(): int", ({ family }: CelAddress) => BigInt(family));
-  add("IP_.isUnspecified(): bool", ({ bits }: CelAddress) => bits === 0n);
+  add("IP_.family(): int", ({ ip }: CelAddress) => (ip.kind() === "ipv4" ? 4n : 6n));
   const isWithin = (...ranges: string[]) => {
     const parsed = ranges.map(knownRange);
     return (address: CelAddress) => parsed.some((range) => contains(range, address));
@@ -83,6 +74,7 @@ export function addAddressFunctions(environment: Environment): void {
   const isMulticast = isWithin("224.0.0.0/4", "ff00::/8");
   const isLinkLocal = isWithin("169.254.0.0/16", "fe80::/10");
   const isNowhere = isWithin("255.255.255.255/32", "0.0.0.0/32", "::/128");
+  add("IP_.isUnspecified(): bool", isWithin("0.0.0.0/32", "::/128"));
   add("IP_.isLoopback(): bool", isLoopback);
   add("IP_.isLinkLocalMulticast(): bool", isWithin("224.0.0.0/24", "ff02::/16"));
   add("IP_.isLinkLocalUnicast(): bool", isLinkLocal);
@@ -103,47 +95,22 @@ export function addAddressFunctions(environment: Environment): void {
   add("CIDR_.containsCIDR(string): bool", (range: CelRange, text: string) => covers(range, knownRange(text)));
 }
 
+/** As in Kubernetes, an IPv6 address may not end in an IPv4 address. */
 function parseAddress(text: string): CelAddress | undefined {
-  const decimal = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/u.exec(text)?.slice(1);
-  if (decimal !== undefined) {
-    const isValid = decimal.every((part) => Number(part) <= 255 && String(Number(part)) === part);
-    return isValid
-      ? new CelAddress(
-          4,
-          decimal.reduce((bits, part) => (bits << 8n) | BigInt(part), 0n),
-        )
-      : undefined;
-  }
-  if (!/^[0-9a-f:]+$/iu.test(text) || !URL.canParse(`http://[${text}]`)) return undefined;
-  const [head = "", tail] = text.split("::");
-  const groupsOf = (part: string) => (part === "" ? [] : part.split(":"));
-  const before = groupsOf(head);
-  const after = groupsOf(tail ?? "");
-  const missing = Array.from({ length: 8 - before.length - after.length }, () => "0");
-  const groups = [...before, ...missing, ...after];
-  return new CelAddress(
-    6,
-    groups.reduce((bits, group) => (bits << 16n) | BigInt(`0x${group}`), 0n),
-  );
+  return isIpAddress(text) && !/:.*\./u.test(text) ? new CelAddress(ipaddr.parse(text)) : undefined;
 }
 
 function parseRange(text: string): CelRange | undefined {
   const [, address = "", length = ""] = /^([^/]+)\/(\d{1,3})$/u.exec(text) ?? [];
   const parsed = parseAddress(address);
-  if (parsed === undefined || Number(length) > addressBitCount(parsed)) return undefined;
-  return new CelRange(parsed, Number(length));
+  return parsed !== undefined && ipaddr.isValidCIDR(text) ? new CelRange(parsed, Number(length)) : undefined;
 }
 
-function addressBitCount({ family }: CelAddress): number {
-  return family === 4 ? 32 : 128;
+function clearHostBits(range: CelRange): CelRange {
+  const family = range.address.ip.kind() === "ipv4" ? ipaddr.IPv4 : ipaddr.IPv6;
+  return new CelRange(new CelAddress(family.networkAddressFromCIDR(`${range}`)), range.length);
 }
 
-function clearHostBits({ address, length }: CelRange): CelRange {
-  const rest = BigInt(addressBitCount(address) - length);
-  return new CelRange(new CelAddress(address.family, (address.bits >> rest) << rest), length);
-}
-
-function contains({ address, length }: CelRange, other: CelAddress): boolean {
-  const rest = BigInt(addressBitCount(address) - length);
-  return other.family === address.family && address.bits >> rest === other.bits >> rest;
+function contains({ address, length }: CelRange, { ip }: CelAddress): boolean {
+  return ip.kind() === address.ip.kind() && ip.match(address.ip, length);
 }

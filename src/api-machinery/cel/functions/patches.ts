@@ -1,6 +1,5 @@
 /** The `Object{…}` and `JSONPatch{…}` values of CEL expressions, and their conversion to JSON. */
 import { type Environment, Optional } from "@marcbachmann/cel-js";
-import { base64OfBytes } from "#api/meta/base64.ts";
 
 const sync = { async: false } as const;
 
@@ -48,7 +47,7 @@ export function celToJson(value: unknown, path: string): unknown {
   if (value === null || typeof value === "string" || typeof value === "boolean" || typeof value === "number")
     return value;
   if (typeof value === "bigint") return Number(value);
-  if (value instanceof Uint8Array) return base64OfBytes(value);
+  if (value instanceof Uint8Array) return value.toBase64();
   if (value instanceof Date) return value.toISOString().replace(".000Z", "Z");
   if (Array.isArray(value)) return value.map((element) => celToJson(element, path));
   if (value instanceof TypedObject) {

@@ -1,5 +1,6 @@
 /** Merges the logs of workloads for a page, because a browser opens only six connections to a voter. */
 
+import pLimit, { type LimitFunction } from "p-limit";
 import { z } from "zod";
 import { ApiError } from "#api/api-error.ts";
 import { podResource } from "#api/kinds/pod.ts";
@@ -8,7 +9,6 @@ import { podOwner } from "#api/rules/pod-owner.ts";
 import { fieldEquals } from "#api/selectors/field-selector.ts";
 import { delay } from "#lib/clock.ts";
 import { onAbort } from "#lib/on-abort.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import type { BoardStreams } from "#protocol/board-stream.ts";
 import { isOfWorkload } from "#protocol/log-runs.ts";
 import { type LogPort, type LogRead, type LogSource, listLogSources } from "#protocol/merged-logs/log-source.ts";
@@ -27,7 +27,7 @@ const batchLengthMax = 512 * 1024;
 const lineLengthMax = 16 * 1024;
 
 interface Budget {
-  readonly liveStreams: Semaphore;
+  readonly liveStreams: LimitFunction;
   readonly pages: Set<{ readonly namespace: string }>;
 }
 
@@ -75,7 +75,7 @@ function hasCapacity(pages: Budget["pages"], namespace: string): boolean {
 }
 
 function findBudget(boards: BoardStreams): Budget {
-  const budget = budgets.get(boards) ?? { liveStreams: new Semaphore(liveStreamsMax), pages: new Set() };
+  const budget = budgets.get(boards) ?? { liveStreams: pLimit(liveStreamsMax), pages: new Set() };
   budgets.set(boards, budget);
   return budget;
 }

@@ -2,7 +2,7 @@
  * A fleet that is set up again from its files begins with empty data, and saves that beside the backups of the lost
  * fleet. Whether that data is wanted is a question for a person. Pure.
  */
-import { toShellWord } from "#lib/quote-for-shell.ts";
+import { quote } from "shlex";
 import { type Backup, findSavedClaim, type SavedClaim } from "./backup-catalogue.ts";
 import { parsePathKey } from "./path-key.ts";
 
@@ -26,5 +26,5 @@ export function findOlderBackup(
 }
 
 export function formatFleetRestoreCommand(repository: string, backup: string): string {
-  return `sudo bramble backup restore fleet --repository ${toShellWord(repository)} --password-file FILE --backup ${backup}`;
+  return `sudo bramble backup restore fleet --repository ${quote(repository)} --password-file FILE --backup ${backup}`;
 }

@@ -1,5 +1,6 @@
 /** A claim that waits for a restore. One annotation names the backup; `bramble.io/copying` blocks the pods. */
 
+import { quote } from "shlex";
 import { z } from "zod";
 import { type AnnotatedObject, defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import { holdAnnotation } from "#api/volume-names.ts";
@@ -10,7 +11,6 @@ import {
   readHold,
 } from "#capabilities/volumes/contract/operations/released-holds.ts";
 import { restoreFailureAnnotation, restoreFromAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
-import { toShellWord } from "#lib/quote-for-shell.ts";
 
 const requestSchema = z.object({
   schedule: z.string(),
@@ -31,7 +31,7 @@ export const restoreOrder = defineJsonAnnotation(restoreFromAnnotation, requestS
 
 /** The options with which `bramble backup restore` repeats the request. A claim's user may have written any text there. */
 export function formatRestoreOptions({ schedule, backup }: RestoreRequest): string {
-  return `--schedule ${toShellWord(schedule)} --backup ${toShellWord(backup)}`;
+  return `--schedule ${quote(schedule)} --backup ${quote(backup)}`;
 }
 
 /** Leaves space for the backup's ID in a name. */

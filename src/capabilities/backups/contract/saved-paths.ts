@@ -1,5 +1,6 @@
 /** The paths in backups that a board's pods mount. The board gets them in its slice, and does not create them empty. */
 
+import { quote } from "shlex";
 import { z } from "zod";
 import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
 import type { Pod } from "#api/kinds/pod.ts";
@@ -7,7 +8,6 @@ import { controllerOf } from "#api/meta/owner.ts";
 import { claimOfVolume } from "#api/pod-claims.ts";
 import { normalizeAbsolutePath } from "#api/rules/volumes/data-path.ts";
 import type { BoardPath } from "#capabilities/volumes/contract/host-paths.ts";
-import { toShellWord } from "#lib/quote-for-shell.ts";
 
 /** The kind of the object in a slice. It has the board's name, and is not stored in the API. */
 export const savedPathsKind = "SavedPaths";
@@ -37,7 +37,7 @@ export function listMountedHostPaths(
 }
 
 export function formatPathRestoreCommand({ path, board }: BoardPath, ...options: readonly string[]): string {
-  return ["bramble backup restore path", toShellWord(path), "--board", board, ...options].join(" ");
+  return ["bramble backup restore path", quote(path), "--board", board, ...options].join(" ");
 }
 
 /** Tells why a pod on `node` waits for a path, and how it goes on. */
@@ -50,7 +50,7 @@ export function describeMissingPath(saved: SavedPath, node: string): string {
     `${path} is missing on ${node}, but a backup has it, so the pod does not start without it`,
     `${source}${newest}`,
     `To restore it: \`${restore}\``,
-    `To start empty, create it on ${node}, as with \`mkdir -p ${toShellWord(path)}\``,
+    `To start empty, create it on ${node}, as with \`mkdir -p ${quote(path)}\``,
   ].join(". ");
 }
 

@@ -1,5 +1,6 @@
 /** A voter's access to the repository of a schedule, through jobs on boards. */
 
+import pLimit, { type LimitFunction } from "p-limit";
 import { nodeResource } from "#api/kinds/node.ts";
 import { secretResource } from "#api/kinds/secret.ts";
 import { isConditionTrue } from "#api/meta/condition.ts";
@@ -8,7 +9,6 @@ import type { ApiClient } from "#client/api-client.ts";
 import { Lazy } from "#lib/lazy.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { ownValue } from "#lib/own-value.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { type SnapshotList, shortId } from "../contract/backup-catalogue.ts";
 import { type CredentialKey, readCredentials } from "../contract/backup-credentials.ts";
 import {
@@ -34,7 +34,7 @@ type ReadCredentials = (board: string | undefined) => Repository["credentials"];
 interface Shared {
   readonly ports: JobPorts;
   readonly readCredentials: ReadCredentials;
-  readonly turns: Semaphore;
+  readonly turns: LimitFunction;
 }
 
 export class RepositorySession implements Disposable {
@@ -68,8 +68,7 @@ export class RepositorySession implements Disposable {
       // A board may have a login of its own, which the server confines to that board's repository.
       const nameOf = (key: CredentialKey) =>
         board !== undefined && ownValue(secret.data, `${key}.${board}`) !== undefined ? `${key}.${board}` : key;
-      const bytesOf = (key: CredentialKey) =>
-        Uint8Array.from(atob(ownValue(secret.data, nameOf(key)) ?? ""), (char) => char.charCodeAt(0));
+      const bytesOf = (key: CredentialKey) => Uint8Array.fromBase64(ownValue(secret.data, nameOf(key)) ?? "");
       return readCredentials(address, bytesOf, (key) => `the key ${nameOf(key)} of ${where}`);
     };
     const credentials = read(undefined);
@@ -77,7 +76,7 @@ export class RepositorySession implements Disposable {
     return new RepositorySession(
       await chooseRepositoryBoard(client, schedule, ports.node, signal),
       repository,
-      { ports, readCredentials: read, turns: new Semaphore(repositoryJobsMax) },
+      { ports, readCredentials: read, turns: pLimit(repositoryJobsMax) },
       signal,
     );
   }
@@ -120,7 +119,7 @@ export class RepositorySession implements Disposable {
   async runOnRepositoryBoard<Type extends "open" | "list" | "readState" | "forget" | "check" | "derivePasswords">(
     order: Order<Type>,
   ) {
-    return this.#shared.turns.run(() => this.#runJobOnBoard(this.repositoryBoard, order, this.#repository, []));
+    return this.#shared.turns(() => this.#runJobOnBoard(this.repositoryBoard, order, this.#repository, []));
   }
 
   /** Runs a job on any board. A repository on a disk is reached through its board, which refuses deletions. */

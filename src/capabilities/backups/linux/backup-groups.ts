@@ -2,13 +2,13 @@
 
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
+import pLimit from "p-limit";
 import { makeDirectory } from "#agent/volumes/make-path.ts";
 import { pathExists } from "#agent/volumes/path-exists.ts";
 import { writableHostPath } from "#capabilities/volumes/contract/host-paths.ts";
 import { type DataToPause, NoSpaceError, type VolumeAccess } from "#capabilities/volumes/contract/volume-access.ts";
 import { withDiskRemedy } from "#lib/disk-faults.ts";
 import { isWithin } from "#lib/is-within.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { BackupError, type GroupMember, type JobOf, type JobResult, type Meet } from "../contract/backup-jobs.ts";
 import { readPositionText, requireVolumeDirectory } from "./backup-volumes.ts";
 import { inspectPath, removeStagingDirectory, replacePath, stagingDirectory } from "./restic/board-paths.ts";
@@ -19,7 +19,7 @@ import { saveVolumes } from "./restic/save-volume.ts";
 type MemberOutcome = JobResult<"saveGroup">["members"][number];
 
 /** Allows one restore at a time, because an aborted one may still be cleaning up. */
-const pathRestores = new Semaphore(1);
+const pathRestores = pLimit(1);
 
 /** Saves a group in one pause. One member's failure stops the others only with `needsAll`. Throws `BackupError`. */
 export async function saveGroup(
@@ -68,7 +68,7 @@ export function restorePaths(
 ): Promise<JobResult<"restorePaths">> {
   const { directories } = volumes;
   const paths = job.paths.map(({ path }) => path);
-  return pathRestores.run(async () => {
+  return pathRestores(async () => {
     using hold = await volumes.holdPaths(paths, signal);
     await using clearing = new AsyncDisposableStack();
     const arrived = [];

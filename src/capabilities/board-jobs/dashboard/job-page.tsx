@@ -1,5 +1,6 @@
 /** One BoardJob: its settings, its actions, and the table of its results. */
 import { useSignal } from "@preact/signals";
+import { quote } from "shlex";
 import { apiPath } from "#api/api-path.ts";
 import { labelSelectorText } from "#api/selectors/label-selector.ts";
 import { approvalPatch } from "#capabilities/rollouts/contract/patches.ts";
@@ -11,7 +12,6 @@ import { Facts, Page } from "#dashboard/parts/page.tsx";
 import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
 import { hrefOf, type ObjectPlace } from "#dashboard/routes.ts";
 import { startSentence } from "#dashboard/state/format-values.ts";
-import { toShellWord } from "#lib/quote-for-shell.ts";
 import type { BoardJob } from "../contract/board-job.ts";
 import { JobCounts, StateBadge } from "./job-badges.tsx";
 import { jobsRoute, readJob } from "./job-requests.ts";
@@ -60,9 +60,7 @@ function JobFacts({ job: { metadata, spec, status } }: { readonly job: BoardJob 
         ["Schedule", schedule === undefined ? "once on each board" : <code key="schedule">{schedule}</code>],
         ...(schedule === undefined ? [] : [["Time zone", timeZone] as const]),
         ["Image", containers.map(({ image }) => image).join(", ")],
-        ...(words.length === 0
-          ? []
-          : [["Command", <code key="command">{words.map(toShellWord).join(" ")}</code>] as const]),
+        ...(words.length === 0 ? [] : [["Command", <code key="command">{words.map(quote).join(" ")}</code>] as const]),
         ...(nodeSelector === undefined ? [] : [["Selector", labelSelectorText(nodeSelector)] as const]),
         ...(status.stages?.length ? [["Begun stages", status.stages.map(({ name }) => name).join(", ")] as const] : []),
         ["Boards", <JobCounts key="boards" status={status} />],

@@ -1,9 +1,10 @@
 /** A voter's copy of the boards' reports about their BoardJobs. It is only in memory, because each board keeps its own. */
+
+import pLimit from "p-limit";
 import { queryBoard } from "#apiserver/streams/read-answer.ts";
 import { messageOf } from "#lib/errors.ts";
 import type { Logger } from "#lib/logger.ts";
 import { jsonAs } from "#lib/parse-json.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import type { BoardStreams } from "#protocol/board-stream.ts";
 import { type ChangedReport, handedReportsSchema } from "../contract/handed-reports.ts";
 import { type JobReport, reportedRunsMax } from "../contract/run.ts";
@@ -29,7 +30,7 @@ export class FleetReports implements HeldReports {
   readonly #boards = new Map<string, BoardReports>();
   /** The boards that are being asked, and whether they have announced a further change meanwhile. */
   readonly #asked = new Map<string, boolean>();
-  readonly #turns = new Semaphore(questionsAtOnceMax);
+  readonly #turns = pLimit(questionsAtOnceMax);
   readonly #listeners = new Set<(jobUid: string, board: string) => void>();
 
   constructor(streams: BoardStreams, log: Logger, signal: AbortSignal) {
@@ -61,9 +62,9 @@ export class FleetReports implements HeldReports {
   async #askUntilCurrent(board: string): Promise<void> {
     do {
       this.#asked.set(board, false);
-      await this.#turns
-        .run(() => this.#ask(board))
-        .catch((error: unknown) => this.#log.debug("cannot get a board's runs", { board, reason: messageOf(error) }));
+      await this.#turns(() => this.#ask(board)).catch((error: unknown) =>
+        this.#log.debug("cannot get a board's runs", { board, reason: messageOf(error) }),
+      );
     } while (this.#asked.get(board) && !this.#signal.aborted);
     this.#asked.delete(board);
   }

@@ -1,12 +1,12 @@
 /** Checks the data of a public SSH key. sshd ignores a key that was cut off in pasting, and says nothing. */
-import { bytesOfBase64, isBase64 } from "#api/meta/base64.ts";
+import { isBase64 } from "#api/meta/base64.ts";
 
 const lengthBytes = 4;
 
 /** Whether the line's data is its type and at least one further string, each behind its length (RFC 4253 §6.6). */
 export function hasWholeKeyData(line: string): boolean {
   const [type, data = ""] = line.split(" ");
-  const [first, ...others] = (isBase64(data) && splitStrings(bytesOfBase64(data))) || [];
+  const [first, ...others] = (isBase64(data) && splitStrings(Uint8Array.fromBase64(data))) || [];
   return first !== undefined && others.length > 0 && new TextDecoder().decode(first) === type;
 }
 

@@ -4,9 +4,9 @@
  */
 import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import pLimit from "p-limit";
 import { listDirectory } from "#agent/volumes/path-exists.ts";
 import type { Clock } from "#lib/clock.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { FileDisk } from "#platform/disk/file-disk.ts";
 import { systemRandom } from "#platform/host/system-clock.ts";
 import { syncDirectory } from "#platform/host/write-durably.ts";
@@ -51,7 +51,7 @@ export class RestoredBacklogs {
   readonly #parent: string;
   /** By the names of their directories. */
   readonly #bridges = new Map<string, FormerBridge>();
-  readonly #lock = new Semaphore(1);
+  readonly #lock = pLimit(1);
   readonly #nextStep: Deadline;
   #isLoaded = false;
 
@@ -80,7 +80,7 @@ export class RestoredBacklogs {
 
   close(): Promise<void> {
     this.#nextStep.stop();
-    return this.#lock.run(async () => {
+    return this.#lock(async () => {
       for (const queue of this.#listQueues()) await queue.close();
     });
   }
@@ -91,7 +91,7 @@ export class RestoredBacklogs {
 
   /** `step` returns the time until the next one. */
   #run(step: () => Promise<number>): Promise<void> {
-    return this.#lock.run(async () => {
+    return this.#lock(async () => {
       try {
         const delayMs = await step();
         if (this.#bridges.size > 0 || !this.#isLoaded) this.#nextStep.runWithin(delayMs);

@@ -3,13 +3,13 @@
  * The state is on pods and claims, never in a template, so it starts no rollout.
  */
 
+import { quote } from "shlex";
 import { z } from "zod";
 import type { Container } from "#api/kinds/container.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { type AnnotatedObject, defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { jsonAs } from "#lib/parse-json.ts";
-import { toShellWord } from "#lib/quote-for-shell.ts";
 
 /**
  * On a pod, from the leader. With `claims`, a container's first start waits until each VOLUME has a mount. With `pod`, the
@@ -99,7 +99,7 @@ export function dataLossCondition({ metadata }: Pod, unkept: readonly ImageVolum
     const message = `${loss}, because the old and the new pod of an update run at once. To keep it, remove \`order: start-first\` or mount a volume there`;
     return { ...condition, reason: "PodsOverlap", message };
   }
-  const save = `bramble exec -n ${metadata.namespace} ${metadata.name} -c ${first.container} -- tar -C ${toShellWord(toOneLine(first.path, 200))} -cf - . >data.tar`;
+  const save = `bramble exec -n ${metadata.namespace} ${metadata.name} -c ${first.container} -- tar -C ${quote(toOneLine(first.path, 200))} -cf - . >data.tar`;
   // A pod without the annotation is from the earlier form. Its application gets claims with its first edit.
   const next = mode === undefined ? "" : "; the next pod gets an empty claim";
   const step = mode === undefined ? "choose Edit and Save on the application's page" : "delete the pod";

@@ -5,7 +5,7 @@
 
 import { z } from "zod";
 import { pathOfObject } from "#api/api-path.ts";
-import { base64OfBytes, base64OfText, bytesOfBase64, textOfBase64 } from "#api/meta/base64.ts";
+import { base64OfText, textOfBase64 } from "#api/meta/base64.ts";
 import { applyObject } from "#api/requests/apply-object.ts";
 import { findObject, listObjects } from "#api/requests/plain-objects.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
@@ -115,10 +115,10 @@ export class InputRecorder {
       variables: Object.fromEntries(this.#variables),
       stats: Object.fromEntries(this.#stats),
       lists: Object.fromEntries(this.#lists),
-      contents: Object.fromEntries(others.map(([path, bytes]) => [path, base64OfBytes(bytes)])),
+      contents: Object.fromEntries(others.map(([path, bytes]) => [path, bytes.toBase64()])),
     });
     const data = {
-      [mainKey]: base64OfBytes(this.#contents.get(paths[0]) ?? new Uint8Array()),
+      [mainKey]: (this.#contents.get(paths[0]) ?? new Uint8Array()).toBase64(),
       ...(inputs.length <= inputsLengthMax && { [inputsKey]: base64OfText(inputs) }),
     };
     const metadata = { name: nameKeptSecret(project.key), namespace: project.namespace };
@@ -153,7 +153,7 @@ export function readKeptProject(secret: unknown): KeptProject | undefined {
   if (data === undefined) return undefined;
   const inputs = jsonAs(inputsSchema, textOfBase64(data[inputsKey] ?? ""));
   return {
-    main: bytesOfBase64(data[mainKey]),
+    main: Uint8Array.fromBase64(data[mainKey]),
     withMain: (bytes, beside = new Map()) => inputs && restoreInputs(inputs, bytes, beside),
   };
 }
@@ -177,7 +177,7 @@ function restoreInputs(
       return size === undefined ? ownValue(stats, path) : { type: "file", size };
     },
     list: (path) => requireKept(ownValue(lists, path)),
-    read: (path) => given.get(path) ?? bytesOfBase64(requireKept(ownValue(contents, path))),
+    read: (path) => given.get(path) ?? Uint8Array.fromBase64(requireKept(ownValue(contents, path))),
   };
   return {
     request: {

@@ -1,9 +1,9 @@
 /** Tells where an earlier release has left a project's values and files outside Secrets, and how to end that. */
 
+import { quote } from "shlex";
 import { z } from "zod";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
-import { toShellWord } from "#lib/quote-for-shell.ts";
 import { readRules, secretValuesRules } from "./earlier-rules.ts";
 import { isSaltedTemplate } from "./salt-content.ts";
 import { type DataWorkload, parseWorkloads } from "./workload-data.ts";
@@ -29,7 +29,7 @@ export function describePlainValues(objects: readonly PlainObject[]): string | u
   const remedy =
     source === undefined
       ? "The next apply moves them into Secrets, and restarts the services that have some"
-      : `The next change of the project moves them into Secrets. For the command that does so now: bramble describe -n ${toShellWord(namespace)} manifestsource ${toShellWord(source)}`;
+      : `The next change of the project moves them into Secrets. For the command that does so now: bramble describe -n ${quote(namespace)} manifestsource ${quote(source)}`;
   const names = earlier.map(({ service }) => service).join(", ");
   return `An earlier release applied ${names}, so the role view can read the variables and commands there. ${remedy}`;
 }

@@ -102,6 +102,5 @@ export function withoutSecretHashes(objects: readonly PlainObject[]): PlainObjec
 /** Returns a SHA-256 in hexadecimal digits. */
 export async function hashWithSalt(text: string, salt: string): Promise<string> {
   const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(`${salt} ${text}`));
-  const digits = Array.from(new Uint8Array(digest), (byte) => byte.toString(16).padStart(2, "0"));
-  return digits.join("");
+  return new Uint8Array(digest).toHex();
 }

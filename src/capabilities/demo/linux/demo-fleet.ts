@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import pLimit from "p-limit";
 import { ApiError } from "#api/api-error.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { defaultPorts } from "#api/services/kept-ports.ts";
@@ -9,7 +10,6 @@ import { keyringText, newEncryptionKey } from "#apiserver/encryption/keyring.ts"
 import { defaultPodCidr } from "#cli/cli-actions.ts";
 import { FleetClock } from "#lib/fleet-clock.ts";
 import type { Logger } from "#lib/logger.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import type { Board } from "#platform/board/board.ts";
 import { BoardCredentials } from "#platform/board/board-credentials.ts";
 import { FleetDirectory, type FleetFiles } from "#platform/host/fleet-directory.ts";
@@ -46,7 +46,7 @@ export class DemoFleet implements AsyncDisposable {
   readonly #boards: DemoBoard[] = [];
   readonly #relays = new DisposableStack();
   /** One plug moves at a time. */
-  readonly #hand = new Semaphore(1);
+  readonly #hand = pLimit(1);
   #isClosed = false;
 
   constructor(options: DemoFleetOptions) {
@@ -86,7 +86,7 @@ export class DemoFleet implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
-    await this.#hand.run(() => Promise.all(this.#boards.map((board) => board.unplug())));
+    await this.#hand(() => Promise.all(this.#boards.map((board) => board.unplug())));
     this.#relays.dispose();
   }
 
@@ -151,7 +151,7 @@ export class DemoFleet implements AsyncDisposable {
       await pause(answerMs);
       await board.unplug();
     };
-    this.#hand.run(move).catch(this.#options.fail);
+    this.#hand(move).catch(this.#options.fail);
     return answer.promise;
   }
 }

@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
+import { quote } from "shlex";
 import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
 import { serviceAccountResource } from "#api/kinds/service-account.ts";
 import type { CliContext } from "#cli/cli-actions.ts";
@@ -10,7 +11,6 @@ import type { ApiClient } from "#client/api-client.ts";
 import { createSender } from "#client/reply.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { silentLogger } from "#lib/logger.ts";
-import { toShellWord } from "#lib/quote-for-shell.ts";
 import { pinoLogger } from "#platform/host/pino-logger.ts";
 import { planBoards, voterCount } from "../contract/plan-boards.ts";
 import { sampleApplications } from "../contract/sample-applications.ts";
@@ -111,5 +111,5 @@ Ctrl-C ends the demo, and removes all of it.${next}
 /** The command that makes a shell search this folder first. */
 function pathLine(folder: string): string {
   if (process.platform === "win32") return `$env:PATH = '${folder.replaceAll("'", "''")};' + $env:PATH`;
-  return `export PATH=${toShellWord(folder)}:"$PATH"`;
+  return `export PATH=${quote(folder)}:"$PATH"`;
 }

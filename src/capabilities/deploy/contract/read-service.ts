@@ -1,4 +1,6 @@
 /** Fills in the form from a Compose service. What no field can show goes into the further settings. */
+
+import { join as joinWords } from "shlex";
 import { quantityValue } from "#api/meta/quantity.ts";
 import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
 import { configKey } from "#api/validation/names.ts";
@@ -8,7 +10,6 @@ import { devicePrefix } from "#capabilities/devices/contract/device-names.ts";
 import { policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
 import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
 import { hostnameLabel, nodesAnnotation } from "#capabilities/rollouts/contract/values/variant.ts";
-import { quoteForShell } from "#lib/quote-for-shell.ts";
 import { splitShellWords } from "#lib/split-shell-words.ts";
 import { asKeys, asList, asPairs, type Keys, nameSiteLabels, readLiteral, withoutEmpty } from "./compose-data.ts";
 import { type BoardChoice, emptyImageForm, type FolderRow, type ImageForm, type PortRow } from "./image-form.ts";
@@ -88,7 +89,7 @@ function readCommand(command: unknown): string | undefined {
   const words = command.flatMap((word) => readLiteral(word) ?? []);
   // A field of one line would drop line breaks.
   if (words.length < command.length || words.some((word) => /[\r\n]/.test(word))) return undefined;
-  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : quoteForShell(word))).join(" ") || undefined;
+  return joinWords(words) || undefined;
 }
 
 function readLabels(name: string, labels: Keys, ports: readonly PortRow[]) {

@@ -94,9 +94,9 @@ it("sizes have three digits", () => {
   expect([0, 999, 1_000, 19_340_000, 999_999, 2.1e9].map(byteText)).toEqual([
     "0 B",
     "999 B",
-    "1.00 kB",
+    "1 kB",
     "19.3 MB",
-    "1.00 MB",
-    "2.10 GB",
+    "1 MB",
+    "2.1 GB",
   ]);
 });

@@ -39,8 +39,8 @@ it("a load's estimate follows from what each site has, and groups like sites", (
   expect(formatSiteCosts(costs).split("\n")).toEqual([
     "  barn: 129 MB (at most: an older build is there)",
     "  kiosk: 129 MB (no earlier build is there)",
-    "  mill: 99.0 MB (differences need release 0.9.0 at both ends)",
-    "  shop-0, shop-1, shop-2, shop-3, shop-4 and 3 more: 140 kB instead of 99.0 MB",
+    "  mill: 99 MB (differences need release 0.9.0 at both ends)",
+    "  shop-0, shop-1, shop-2, shop-3, shop-4 and 3 more: 140 kB instead of 99 MB",
     "",
   ]);
 });
@@ -57,7 +57,7 @@ it("a site's cost is the sum of its boards' attempts at these builds", () => {
     board("d", "shed", { annotations: { [imageCostsReport.key]: "{" } }),
   ];
   expect(formatSiteCosts(sumReportedCosts(nodes, [digest(2)]))).toBe(
-    "  mill: 99.0 MB\n  barn: 150 kB instead of 98.2 MB\n",
+    "  mill: 99 MB\n  barn: 150 kB instead of 98.2 MB\n",
   );
 });
 

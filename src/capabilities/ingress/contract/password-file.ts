@@ -1,6 +1,5 @@
 /** Reads the users of a site from a Secret, as `htpasswd` writes them. */
 
-import { bytesOfBase64 } from "#api/meta/base64.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { PasswordSettings } from "./access-settings.ts";
@@ -31,7 +30,7 @@ export function readPasswords(
   const make = `bramble create secret generic ${secretName} --from-file=auth, with a file auth made by htpasswd -Bc auth USER`;
   if (data === undefined) return `there is no Secret ${secretName} with the passwords: ${make}`;
   try {
-    const text = (base64: string) => textOfBytes(bytesOfBase64(base64));
+    const text = (base64: string) => textOfBytes(Uint8Array.fromBase64(base64));
     // Traefik's Secrets have the key `users`.
     const file = ownValue(data, "auth") ?? ownValue(data, "users");
     if (!isMap && file === undefined) return `Secret ${secretName} has no key auth: ${make}`;

@@ -35,5 +35,5 @@ export function pathKeyToPattern(key: string): string {
 
 /** Writes each UTF-8 byte as an escape such as `\x41`. */
 export function escapeAsHex(text: string): string {
-  return Array.from(new TextEncoder().encode(text), (byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
+  return new TextEncoder().encode(text).toHex().replace(/../g, "\\x$&");
 }

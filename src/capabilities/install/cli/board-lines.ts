@@ -1,7 +1,8 @@
 /** Shows the progress of several boards on standard error: a redrawn line for each on a terminal, or each step in a file. */
+
+import pLimit from "p-limit";
 import type { CliContext } from "#cli/cli-actions.ts";
 import { toOneLine } from "#lib/one-line.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 
 const redrawMs = 100;
 /** The maximum number of progress lines. Lines that scroll out of the terminal could not be redrawn. */
@@ -10,7 +11,7 @@ const linesMax = 16;
 export class BoardLines {
   readonly #io: CliContext;
   readonly #texts = new Map<string, string>();
-  readonly #terminal = new Semaphore(1);
+  readonly #terminal = pLimit(1);
   /** Output that is held back while the user answers a question. */
   #held = "";
   #drawnLines = 0;
@@ -43,7 +44,7 @@ export class BoardLines {
   /** Runs `ask` with the progress lines hidden. Only one question at a time uses the terminal. */
   async withTerminal<T>(ask: () => Promise<T>): Promise<T> {
     try {
-      return await this.#terminal.run(() => {
+      return await this.#terminal(() => {
         this.#erase();
         return ask();
       });
@@ -60,7 +61,7 @@ export class BoardLines {
 
   #draw(lasting: string): void {
     this.#held += lasting;
-    if (this.#terminal.isFull) return;
+    if (this.#terminal.activeCount > 0) return;
     const { terminalColumns: columns } = this.#io;
     const lines =
       columns === undefined

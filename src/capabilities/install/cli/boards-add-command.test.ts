@@ -123,7 +123,7 @@ it.each([
   const { code, err } = await boardsAdd("shed=pi@shed hall=pi@hall", async () => ({ ...shellOf(piFacts), run }));
   expect(err).toContain("bramble: pi@shed: the disk is full\n");
   expect(err).toContain(advice);
-  expect(scripts.filter((script) => script.includes("'--name'"))).toHaveLength(1);
+  expect(scripts.filter((script) => script.includes(" --name "))).toHaveLength(1);
   expect(code).toBe(1);
 });
 

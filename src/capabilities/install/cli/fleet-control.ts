@@ -1,5 +1,6 @@
 /** The requests of `boards add` to the fleet: through a voter's shell, or through the API if no voter was named. */
 
+import { join as joinWords } from "shlex";
 import { z } from "zod";
 import { tokenNamespace, tokenSecret } from "#api/board-token.ts";
 import { isNodeReady, nodeSchema } from "#api/kinds/node.ts";
@@ -14,7 +15,6 @@ import { hostOf } from "#lib/endpoint.ts";
 import { UsageError } from "#lib/errors.ts";
 import { newTokenCredential, parseJoinToken } from "#lib/join-token.ts";
 import { jsonAs } from "#lib/parse-json.ts";
-import { quoteForShell } from "#lib/quote-for-shell.ts";
 import { fleetVotersSchema } from "#protocol/operations-exchange.ts";
 import type { BoardLink } from "./board-link.ts";
 import type { FleetMembers } from "./plan.ts";
@@ -41,7 +41,7 @@ const description = "bramble boards add";
 
 /** Controls the fleet by running `bramble` on a voter over SSH. This also works behind a jump host. */
 export function controlByShell(voter: BoardLink): FleetControl {
-  const bramble = (...args: string[]) => voter.run(`bramble ${quoteForShell(...args)}`);
+  const bramble = (...args: string[]) => voter.run(`bramble ${joinWords(args)}`);
   return {
     getNodes: () => bramble("get", "nodes", "--output", "json"),
     listVoters: () => bramble("voters", "list", "--output", "json"),

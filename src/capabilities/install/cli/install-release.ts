@@ -1,8 +1,8 @@
 /** The release that a laptop installs on boards, and the options that name it. */
 import { type Command, Option } from "commander";
+import { join as joinWords } from "shlex";
 import type { EngineName } from "#lib/engines.ts";
 import { UsageError } from "#lib/errors.ts";
-import { quoteForShell } from "#lib/quote-for-shell.ts";
 
 /** A board's processor architecture, by its name in Debian and Kubernetes. */
 export type BoardArchitecture = "amd64" | "arm64";
@@ -45,12 +45,12 @@ export interface InstallerSettings extends Pick<InstallRelease, "aptUrl"> {
 
 /** Builds the arguments with which `install.sh` installs and fixes a board, without joining a fleet. */
 export function formatInstallerArguments({ engine, aptUrl }: InstallerSettings): string {
-  return quoteForShell(
+  return joinWords([
     "--no-fleet",
     "--fix",
     ...(engine === undefined ? [] : ["--engine", engine]),
     ...(aptUrl === undefined ? [] : ["--apt-url", aptUrl]),
-  );
+  ]);
 }
 
 /** Adds the options `--release` and `--sums` to the command. */

@@ -1,11 +1,12 @@
 /** The steps that install a release on one board. Each is safe to repeat. */
+
+import { join as joinWords, quote } from "shlex";
 import { z } from "zod";
 import { defaultDataDir } from "#cli/shared-options.ts";
 import { byteText } from "#lib/byte-text.ts";
 import { UsageError } from "#lib/errors.ts";
 import { parseAddress } from "#lib/ipv4.ts";
 import { jsonAs } from "#lib/parse-json.ts";
-import { quoteForShell } from "#lib/quote-for-shell.ts";
 import type { BoardLines } from "./board-lines.ts";
 import { type BoardLink, outputOrThrow } from "./board-link.ts";
 import { type CheckedFile, formatInstallerArguments, type InstallerSettings } from "./install-release.ts";
@@ -30,7 +31,7 @@ export function sendRelease(link: BoardLink, files: readonly CheckedFile[], line
     for (const file of files) {
       const path = `${directory}/${file.name}`;
       const isThere = async () =>
-        (await shell.run(`echo ${quoteForShell(`${file.sha256}  ${path}`)} | sha256sum --check --status`)).status === 0;
+        (await shell.run(`echo ${quote(`${file.sha256}  ${path}`)} | sha256sum --check --status`)).status === 0;
       if (await isThere()) continue;
       lines.show(link.destination, "sending the release");
       const { status, output } = await shell.send(file, path, (bytes) =>
@@ -76,12 +77,12 @@ export async function enterFleet(
   const keepKey =
     ownerKey === undefined
       ? `rm -f ${ownerKeyPath}`
-      : `echo ${quoteForShell(ownerKey)} >${ownerKeyPath} && sync ${ownerKeyPath}`;
+      : `echo ${quote(ownerKey)} >${ownerKeyPath} && sync ${ownerKeyPath}`;
   const isInFleet = `[ -e ${defaultDataDir}/identity.json ]`;
   // Without a fleet the key must go, or a later run would give it to a fleet that the board has joined by hand.
   const fail = `{ status=$?; ${isInFleet} || rm -f ${ownerKeyPath}; exit $status; }`;
   const once = `${isInFleet} || { ${keepKey} && bramble "$@"; } || ${fail}`;
-  await link.run(`BRAMBLE_TOKEN=${quoteForShell(token)} ${locked} sh -c ${quoteForShell(once, "sh", ...args)}`);
+  await link.run(`BRAMBLE_TOKEN=${quote(token)} ${locked} sh -c ${joinWords([once, "sh", ...args])}`);
 }
 
 /** Starts the service if it does not run, waits until the board is Ready, and deletes the release's files. */

@@ -6,10 +6,10 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
+import pLimit from "p-limit";
+import { quote } from "shlex";
 import { hasErrorCode, UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
-import { quoteForShell } from "#lib/quote-for-shell.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { randomHex } from "#platform/host/secure-random.ts";
 import type { BoardShell, ScriptResult, ShellRequest } from "../cli/board-shell.ts";
 import type { CheckedFile } from "../cli/install-release.ts";
@@ -75,7 +75,7 @@ class SshShell implements BoardShell {
   readonly #mark = `bramble-${randomHex(8)}`;
   readonly #lines: AsyncIterator<string>;
   readonly #status: Promise<number | null>;
-  readonly #turn = new Semaphore(1);
+  readonly #turn = pLimit(1);
   #stderr = "";
 
   constructor(ssh: ChildProcessWithoutNullStreams) {
@@ -114,17 +114,17 @@ class SshShell implements BoardShell {
   }
 
   run(script: string, onLine?: (line: string) => void): Promise<ScriptResult> {
-    return this.#turn.run(() => {
-      this.#ssh.stdin.write(`( eval ${quoteForShell(script)} ) </dev/null; echo ${this.#mark} $?\n`);
+    return this.#turn(() => {
+      this.#ssh.stdin.write(`( eval ${quote(script)} ) </dev/null; echo ${this.#mark} $?\n`);
       return this.#readResult(onLine);
     });
   }
 
   /** Writes a file to the board. On failure, discards the rest or ends the shell, so no bytes run as commands. */
   send({ path: source, size }: CheckedFile, path: string, onProgress: (bytes: number) => void): Promise<ScriptResult> {
-    return this.#turn.run(async () => {
+    return this.#turn(async () => {
       const { stdin } = this.#ssh;
-      const store = `cat >${quoteForShell(path)} || { cat >/dev/null; false; }`;
+      const store = `cat >${quote(path)} || { cat >/dev/null; false; }`;
       stdin.write(`{ head -c ${size} || kill -KILL $$; } | { ${store}; }; echo ${this.#mark} $?\n`);
       let sentBytes = 0;
       try {

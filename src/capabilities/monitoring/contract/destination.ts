@@ -40,8 +40,7 @@ export function validateDestination({ url, secretName }: DestinationSpec, scheme
 
 /** Reads a Secret's key without the BOM or final newline that files often have. An empty value counts as absent. */
 export function readSecretText(secret: Secret | undefined, key: string): string | undefined {
-  const encoded = ownValue(secret?.data, key) ?? "";
-  const bytes = Uint8Array.from(atob(encoded), (character) => character.charCodeAt(0));
+  const bytes = Uint8Array.fromBase64(ownValue(secret?.data, key) ?? "");
   return textOfBytes(bytes).replace(/[\r\n]+$/, "") || undefined;
 }
 

@@ -1,11 +1,11 @@
 /** What a source does when the API refuses to change fields of an object that are fixed at its creation. */
 
+import { quote } from "shlex";
 import { ApiError } from "#api/api-error.ts";
 import { findInstruction } from "#api/rules/manifests/foreign-instructions.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { isSpared } from "#api/rules/manifests/plan-prune.ts";
 import { UsageError } from "#lib/errors.ts";
-import { toShellWord } from "#lib/quote-for-shell.ts";
 import type { Located, SourceObjects } from "./source-objects.ts";
 
 const immutablePattern = /is immutable|may not change|may not be changed|updates to .* are forbidden|cannot change/;
@@ -28,7 +28,7 @@ export async function removeForReplacement(
     throw new UsageError(`${cause}, and a source never deletes this object: undo the change, or use another name`);
   if (findInstruction(configuration.metadata, "replace") === undefined) {
     const { kind, name, namespace } = located.ref;
-    const command = `bramble delete ${kind.toLowerCase()} ${toShellWord(name)}${namespace === undefined ? "" : ` -n ${namespace}`}`;
+    const command = `bramble delete ${kind.toLowerCase()} ${quote(name)}${namespace === undefined ? "" : ` -n ${namespace}`}`;
     throw new UsageError(
       `${cause}: delete the ${kind} with \`${command}\`, and the source creates it again. With the annotation kustomize.toolkit.fluxcd.io/force: enabled, the source does both`,
     );

@@ -1,6 +1,5 @@
 /** Reads the Secrets that a source needs to turn its files into objects. Admission has checked its author's rights. */
 import type { Secret } from "#api/kinds/secret.ts";
-import { bytesOfBase64 } from "#api/meta/base64.ts";
 import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { ManifestSource } from "../contract/manifest-source.ts";
 import { SourceError, type SourceSecrets } from "./ports.ts";
@@ -24,7 +23,7 @@ function decodeValues({ metadata, data = {} }: Secret, isWanted: (key: string) =
     .filter(([key]) => isWanted(key))
     .map(([key, value]) => {
       try {
-        return [key, textOfBytes(bytesOfBase64(value))];
+        return [key, textOfBytes(Uint8Array.fromBase64(value))];
       } catch (thrown) {
         if (!(thrown instanceof UnreadableTextError)) throw thrown;
         throw new SourceError("InvalidManifest", `${key} in the Secret ${metadata.name} is not text: save it as UTF-8`);

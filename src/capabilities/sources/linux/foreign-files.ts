@@ -24,7 +24,8 @@ const manifestKeys = [/^api_?version$/i, /^kind$/i, /^metadata$/i, /^(spec|data|
  */
 export function isForeignFile({ bytes }: ManifestFile): boolean {
   if (bytes.length === 0 || isWholePlaceholder(bytes)) return false;
-  const text = decodeLeniently(bytes);
+  // A manifest with zero bytes between its letters must be refused with that reason, and not passed over.
+  const text = decodeLeniently(bytes).replaceAll("\0", "");
   if (text.trim() === "") return true;
   // Most files are YAML manifests. This shortcut saves parsing them twice.
   if (!/^\s*[[{]/.test(text) && hasManifestKeys(bytes)) {

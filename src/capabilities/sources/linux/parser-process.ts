@@ -4,8 +4,8 @@
  */
 import { on } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
+import pLimit from "p-limit";
 import { toOneLine } from "#lib/one-line.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { type Command, type ProcessEnd, startProcess } from "#platform/host/child-process.ts";
 import { searchPath } from "#platform/host/run-command.ts";
 import { SourceError } from "../leader/ports.ts";
@@ -21,7 +21,7 @@ export interface ParserLimits {
 const usualLimits: ParserLimits = { processorSeconds: 120, heapMb: 256 };
 /** How long a parser may delay the next one. They run one at a time, because a small board has memory for one. */
 const turnMs = 30_000;
-const turns = new Semaphore(1);
+const turns = pLimit(1);
 
 /** Creates a parser that runs in a child process. `program` is the command line that starts `bramble`. */
 export function parserProcess(program: Command, limits = usualLimits): SourceParser {
@@ -58,7 +58,7 @@ function startWhenFree(start: () => Parser): Promise<Parser> {
       resolve(parser);
       await Promise.race([parser.ended, pause(turnMs, undefined, { ref: false })]);
     };
-    turns.run(holdTurn).catch(reject);
+    turns(holdTurn).catch(reject);
   });
 }
 

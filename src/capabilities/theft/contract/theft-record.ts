@@ -7,6 +7,7 @@ import { z } from "zod";
 import { accountTokenType } from "#api/account-token.ts";
 import type { ConfigMap } from "#api/kinds/config-map.ts";
 import type { Secret } from "#api/kinds/secret.ts";
+import { base64OfText, textOfBase64 } from "#api/meta/base64.ts";
 import { rootCaName } from "#api/root-ca-name.ts";
 import { type BackupSchedule, formatRepositoryLocation } from "#capabilities/backups/contract/backup-schedule.ts";
 import { destinationNamespace } from "#capabilities/monitoring/contract/destination-settings.ts";
@@ -58,14 +59,14 @@ export function indexTheftRecords(secret: Secret): readonly string[] {
 }
 
 export function theftRecord(board: string, exposures: readonly Exposure[]): Secret {
-  const data = { exposures: btoa(JSON.stringify(exposures).replace(/[^ -~]/g, "?")) };
+  const data = { exposures: base64OfText(JSON.stringify(exposures).replace(/[^ -~]/g, "?")) };
   return { apiVersion: "v1", kind: "Secret", type: theftRecordType, metadata: theftRecordName(board), data };
 }
 
 /** Parses a theft record. If it is unreadable, returns a single entry that says so. */
 export const readTheftRecord = memoize(({ data }: Secret): readonly Exposure[] => {
   try {
-    return z.array(exposureSchema).parse(JSON.parse(atob(data?.["exposures"] ?? "")));
+    return z.array(exposureSchema).parse(JSON.parse(textOfBase64(data?.["exposures"] ?? "")));
   } catch {
     return [unknownHolding("record", "a list that can no longer be read")];
   }

@@ -3,6 +3,7 @@
  * are then crash-consistent.
  */
 
+import pLimit from "p-limit";
 import type { EventRecorder } from "#agent/events/event-recorder.ts";
 import { label, observePod, type PodContainer } from "#agent/pod/observed-pod.ts";
 import { execCommand } from "#agent/pod/secret-command.ts";
@@ -14,7 +15,6 @@ import { claimOfVolume } from "#api/pod-claims.ts";
 import { type Clock, delay } from "#lib/clock.ts";
 import { messageOf } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { untilAborted } from "#lib/until-aborted.ts";
 import { parseCopyHooks } from "../contract/copy-hooks.ts";
 import { leadsToData, mountsData } from "../contract/mounted-data.ts";
@@ -33,7 +33,7 @@ interface PauseContext extends BoardPods {
 export class ClaimPauses {
   readonly #context: PauseContext;
   /** Allows one pause at a time, because a container may mount several claims. */
-  readonly #turns = new Semaphore(1);
+  readonly #turns = pLimit(1);
   readonly #ending = new AbortController();
 
   constructor(context: PauseContext) {
@@ -47,7 +47,7 @@ export class ClaimPauses {
     // Such a pass has no time limit, so it must not take the turn from the others.
     if (!writers.some(isRunning) && !(await this.#hasHookToRun(claims)))
       return this.#runWithWritersPaused(claims, writers, lastPass);
-    return this.#turns.run(async () => {
+    return this.#turns(async () => {
       this.#ending.signal.throwIfAborted();
       await using undo = new AsyncDisposableStack();
       for (const pod of this.#findPodsUsing(claims)) {
@@ -61,7 +61,7 @@ export class ClaimPauses {
 
   /** Resumes the containers that an earlier process left paused, and runs the pods' `after` hooks. */
   recover(containers: readonly RuntimeContainer[]): Promise<void> {
-    return this.#turns.run(async () => {
+    return this.#turns(async () => {
       await Promise.all(containers.filter(({ isPaused }) => isPaused).map(({ id }) => this.#resumeContainer(id)));
       for (const pod of this.#context.knownPods()) await this.#runAfterHook(pod);
     });
@@ -70,7 +70,7 @@ export class ClaimPauses {
   /** Aborts the current pause. Resolves when the containers are resumed and the hooks have run. */
   async end(): Promise<void> {
     this.#ending.abort(new Error("the agent is stopping"));
-    await this.#turns.run(async () => {});
+    await this.#turns(async () => {});
   }
 
   async #hasHookToRun(claims: readonly DataToPause[]): Promise<boolean> {

@@ -1,11 +1,11 @@
 /** The volumes directories of this board: the default one, and those that StorageClasses name on other disks. */
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import pLimit from "p-limit";
 import { z } from "zod";
 import { makeDirectories } from "#agent/volumes/make-path.ts";
 import { pathExists } from "#agent/volumes/path-exists.ts";
 import { parseJsonOrUndefined } from "#lib/parse-json.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 
 /** A stored list of the board's volume disks. A disk stays listed without volumes: it may still have trash. */
@@ -13,7 +13,7 @@ export class KnownDisks {
   readonly #own: string;
   readonly #record: string;
   readonly #calls: DiskCalls;
-  readonly #turns = new Semaphore(1);
+  readonly #turns = pLimit(1);
   #others: readonly string[] | undefined;
 
   constructor(volumesDirectory: string, calls: DiskCalls) {
@@ -23,12 +23,12 @@ export class KnownDisks {
   }
 
   async all(): Promise<readonly string[]> {
-    return [this.#own, ...(await this.#turns.run(() => this.#readOtherDisks()))];
+    return [this.#own, ...(await this.#turns(() => this.#readOtherDisks()))];
   }
 
   async remember(disk: string): Promise<void> {
     if (disk === this.#own) return;
-    await this.#turns.run(async () => {
+    await this.#turns(async () => {
       const others = await this.#readOtherDisks();
       if (others.includes(disk)) return;
       await this.requireMounted(this.#own);

@@ -1,6 +1,7 @@
 /** What the commands of `bramble volume files` do and print. */
 
 import { basename } from "node:path";
+import { quote } from "shlex";
 import { apiPath } from "#api/api-path.ts";
 import { shortDuration } from "#api/printing.ts";
 import { findObject } from "#api/requests/plain-objects.ts";
@@ -14,7 +15,6 @@ import { type OutputFormat, textTable } from "#cli/output.ts";
 import { ProgressBar } from "#cli/progress-bar.ts";
 import { byteText } from "#lib/byte-text.ts";
 import { hasErrorCode, UsageError } from "#lib/errors.ts";
-import { quoteForShell } from "#lib/quote-for-shell.ts";
 import type { ClaimName } from "../contract/claim-groups.ts";
 import { ClaimFiles } from "../contract/files/claim-files.ts";
 import type { FileEntry, FileNoteOf } from "../contract/files/file-messages.ts";
@@ -69,7 +69,7 @@ export async function listFiles(
     formatName(each),
   ]);
   io.out(textTable([["MODE", "OWNER", "SIZE", "AGE", "NAME"], ...rows]));
-  if (more > 0) io.err(`${more} more follow: add --after=${quoteForShell(shown.at(-1)?.name ?? "")}\n`);
+  if (more > 0) io.err(`${more} more follow: add --after=${quote(shown.at(-1)?.name ?? "")}\n`);
 }
 
 function formatName({ name, kind, target }: FileEntry): string {

@@ -226,8 +226,7 @@ async function createVolumeFromDirectory(
 async function newVolumeName(random: Random, directoryId: string): Promise<string> {
   const seed = [directoryId, ...Array.from({ length: 4 }, () => random.below(2 ** 30))].join();
   const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(seed)));
-  const digits = Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
-  return digits.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, "pvc-$1-$2-$3-$4-$5");
+  return digest.toHex().replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, "pvc-$1-$2-$3-$4-$5");
 }
 
 function localVolumePath(volume: string, disk: string | undefined): string {

@@ -3,10 +3,10 @@ import { isUtf8 } from "node:buffer";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import { basename, join } from "node:path";
+import { quote } from "shlex";
 import { readEnvEntries } from "#api-machinery/env-file/env-entries.ts";
 import { isSopsFile } from "#api-machinery/sops/is-sops-file.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
-import { quoteForShell } from "#lib/quote-for-shell.ts";
 import { readUserFile } from "#lib/read-user-file.ts";
 import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
 import type { Draft } from "./create-object.ts";
@@ -119,7 +119,7 @@ function readEnvFile(path: string, warn: Warn): readonly Entry[] {
   const bytes = readValueFile(path);
   if (isSopsFile(bytes))
     throw new UsageError(
-      `${path} is encrypted with SOPS: pipe \`sops -d ${quoteForShell(path)}\` into this command, with --from-env-file /dev/stdin`,
+      `${path} is encrypted with SOPS: pipe \`sops -d ${quote(path)}\` into this command, with --from-env-file /dev/stdin`,
     );
   try {
     const text = textOfBytes(bytes);

@@ -1,4 +1,5 @@
 /** Writes the administrator's kubeconfig, for `kubectl` and for `bramble` itself. */
+import { base64OfText } from "#api/meta/base64.ts";
 
 export interface Place {
   readonly fleet: string;
@@ -29,7 +30,7 @@ export function writeKubeconfig(administrator: Administrator): string {
   - name: ${each.name}
     cluster:
       server: ${each.server}
-      certificate-authority-data: ${toBase64(caPem)}`,
+      certificate-authority-data: ${base64OfText(caPem)}`,
   );
   const contexts = [
     { name: `admin@${fleet}`, cluster: fleet },
@@ -47,13 +48,9 @@ clusters:${clusters.join("")}
 users:
   - name: admin
     user:
-      client-certificate-data: ${toBase64(certificatePem)}
-      client-key-data: ${toBase64(keyPem)}
+      client-certificate-data: ${base64OfText(certificatePem)}
+      client-key-data: ${base64OfText(keyPem)}
 contexts:${contexts.join("")}
 current-context: admin@${fleet}
 `;
-}
-
-export function toBase64(text: string): string {
-  return Buffer.from(text).toString("base64");
 }

@@ -1,12 +1,14 @@
 /** Saves the credentials of a rekey for the user who asked for it. */
+
 import { realpath, rm } from "node:fs/promises";
+import { base64OfText } from "#api/meta/base64.ts";
 import type { AdministratorFiles } from "#cli/cli-actions.ts";
 import type { KubeconfigTarget } from "#cli/rekey-command.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import type { RekeyAnswer } from "#protocol/rekey-exchange.ts";
 import { writeDurably } from "../write-durably.ts";
 import { loadKubeconfigFiles } from "./administrator.ts";
-import { toBase64, writeKubeconfig } from "./kubeconfig.ts";
+import { writeKubeconfig } from "./kubeconfig.ts";
 import { readKubeconfigs, votersOfKubeconfig } from "./read-kubeconfig.ts";
 
 const parts = ["caPem", "certificatePem", "keyPem"] as const;
@@ -18,7 +20,7 @@ const parts = ["caPem", "certificatePem", "keyPem"] as const;
 export async function openKubeconfigTarget(files: AdministratorFiles): Promise<KubeconfigTarget> {
   const loaded = await loadKubeconfigFiles(files);
   const user = readKubeconfigs(loaded, files.context);
-  const present = (part: (typeof parts)[number]) => toBase64(user[part] ?? "");
+  const present = (part: (typeof parts)[number]) => base64OfText(user[part] ?? "");
   const own = loaded.find(({ text }) => parts.every((part) => present(part) !== "" && text.includes(present(part))));
   const path = own === undefined ? `${loaded[0]?.path}.${user.fleet}` : await realpath(own.path);
   await requireWritable(path);
@@ -31,7 +33,7 @@ export async function openKubeconfigTarget(files: AdministratorFiles): Promise<K
   const render = (answer: RekeyAnswer) =>
     own === undefined
       ? writeKubeconfig({ fleet: user.fleet, server: user.server, voters, ...answer })
-      : parts.reduce((text, part) => text.replaceAll(present(part), toBase64(answer[part])), own.text);
+      : parts.reduce((text, part) => text.replaceAll(present(part), base64OfText(answer[part])), own.text);
   return {
     path,
     isNewFile: own === undefined,

@@ -1,12 +1,13 @@
 /** Replaces one certificate in kubeconfigs that kubectl may change at the same time. All other text stays as it is. */
+
 import { randomUUID } from "node:crypto";
 import { access, constants, open, readFile, realpath, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { base64OfText } from "#api/meta/base64.ts";
 import { hasErrorCode, UsageError } from "#lib/errors.ts";
 import { textOfBytes } from "#lib/text-of-bytes.ts";
 import { syncDirectory } from "../write-durably.ts";
-import { toBase64 } from "./kubeconfig.ts";
 import { type KubeconfigFile, listCertificateFiles } from "./read-kubeconfig.ts";
 
 const firstCertificate = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/;
@@ -23,8 +24,8 @@ export async function saveCertificate(
   // The text may also have a chain, or the key.
   const nextPem = presentPem.replace(firstCertificate, renewedPem.trim());
   const places = files
-    .filter(({ text }) => text.includes(toBase64(presentPem)))
-    .map(({ path }) => ({ path, from: toBase64(presentPem), to: toBase64(nextPem) }));
+    .filter(({ text }) => text.includes(base64OfText(presentPem)))
+    .map(({ path }) => ({ path, from: base64OfText(presentPem), to: base64OfText(nextPem) }));
   for (const path of new Set(files.flatMap(listCertificateFiles))) {
     const text = await readFile(path, "utf8").catch(() => undefined);
     if (text === presentPem) places.push({ path, from: presentPem, to: nextPem });

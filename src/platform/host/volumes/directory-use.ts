@@ -1,13 +1,13 @@
 /** Measures the disk use of a directory with du(1). */
 import { readdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
+import pLimit from "p-limit";
 import type { DiskUse } from "#agent/ports/machine.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { CommandError, runCommand, runLongCommand } from "../run-command.ts";
 import { isBelow, mountsBelow, parseMountTable } from "./mount-table.ts";
 
 /** Limits concurrent `du` runs, so that measuring all pods does not start a hundred at once. */
-const counts = new Semaphore(2);
+const counts = pLimit(2);
 
 /** Measures a directory's bytes and inodes, excluding mounts below it. A missing directory counts as 0. */
 export async function directoryUse(directory: string): Promise<DiskUse> {
@@ -48,7 +48,7 @@ async function sumDiskUse(places: readonly string[], unit: string): Promise<numb
   if (places.length === 0) return 0;
   const options = ["--summarize", "--one-file-system", unit] as const;
   // Runs du directly: at the time limit, a shell would be killed and leave du running.
-  const counting = counts.run(() => runCommand(["du", ...options, "--", ...places]));
+  const counting = counts(() => runCommand(["du", ...options, "--", ...places]));
   // Files may vanish while they are counted, which makes du fail although it has an answer. A slow disk must not keep
   // the board from freeing space, so directories that take too long are left out.
   const text = await counting.catch((thrown: unknown) => (thrown instanceof CommandError ? thrown.stdout : ""));

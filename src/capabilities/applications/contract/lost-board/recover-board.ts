@@ -1,5 +1,6 @@
 /** Lets all applications of a lost board go on elsewhere, for `bramble volume promote --board` and for the dashboard. */
 
+import { quote } from "shlex";
 import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
 import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
@@ -30,7 +31,6 @@ import { messageOf, UsageError } from "#lib/errors.ts";
 import { Lazy } from "#lib/lazy.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { poll } from "#lib/poll.ts";
-import { toShellWord } from "#lib/quote-for-shell.ts";
 import type { Overview } from "#protocol/telemetry/overview.ts";
 import { type FleetBackups, readFleetBackups } from "../fleet-backups.ts";
 import {
@@ -186,7 +186,7 @@ function listOtherData({ paths = [] }: Overview, board: string, lost: readonly L
   return paths
     .filter(({ node, path }) => node === board && !lost.some(({ folders }) => folders.includes(path)))
     .map(({ path, backupAgeMs }) => {
-      const restore = `restore it with \`bramble backup restore path ${toShellWord(path)} --board ${board} --to BOARD\``;
+      const restore = `restore it with \`bramble backup restore path ${quote(path)} --board ${board} --to BOARD\``;
       return `the folder ${toOneLine(path)}: ${backupAgeMs === undefined ? "no backup has it" : restore}`;
     });
 }

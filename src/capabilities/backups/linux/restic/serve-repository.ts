@@ -2,12 +2,14 @@
  * Serves a repository on this board's disk to the restic of other boards, by version 2 of restic's REST protocol. Clients
  * can read and add files, and remove none but locks.
  */
+
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import { mkdir, open, readdir, rename, rm, stat, statfs } from "node:fs/promises";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
+import { base64OfText } from "#api/meta/base64.ts";
 import { hasErrorCode, ignoreCodes } from "#lib/errors.ts";
 import { syncDirectory } from "#platform/host/write-durably.ts";
 
@@ -25,7 +27,7 @@ export interface ServedRepository extends Disposable {
 /** Serves the repository in `directory` over HTTP, on a free port of `host`. */
 export async function serveRepository(directory: string, host: string): Promise<ServedRepository> {
   const login = `bramble:${randomBytes(24).toString("hex")}`;
-  const expected = sha256(`Basic ${btoa(login)}`);
+  const expected = sha256(`Basic ${base64OfText(login)}`);
   // No timeout, because uploading a pack file may take long on a slow link.
   const server = createServer({ requestTimeout: 0 }, (request, response) => {
     const end = (status: number) => response.writeHead(status, { "content-length": 0 }).end();

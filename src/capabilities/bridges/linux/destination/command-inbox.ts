@@ -2,7 +2,7 @@
  * Passes commands to the pods. A command without a subscriber waits on the disk, because its pod may be restarting, and
  * the destination does not send it again.
  */
-import { Semaphore } from "#lib/semaphore.ts";
+import pLimit from "p-limit";
 import type { ArrivalClock } from "../../board/arrival-clock.ts";
 import { type BridgeMessage, defaultMessageBytesMax, type ForwarderSettings } from "../../board/forwarder.ts";
 import type { StoredMessage } from "../../board/stored-group.ts";
@@ -23,7 +23,7 @@ export class CommandInbox {
   readonly #queue: MessageQueue;
   readonly #arrivals: ArrivalClock;
   readonly #deliver: (message: BridgeMessage) => boolean;
-  readonly #lock = new Semaphore(1);
+  readonly #lock = pLimit(1);
   #isOfferDue = false;
   #storingCount = 0;
 
@@ -35,7 +35,7 @@ export class CommandInbox {
 
   /** Resolves when a pod's session has the command, or it is on the disk, or its loss is counted. */
   async accept(message: BridgeMessage): Promise<void> {
-    const { stored } = await this.#lock.run(async () => {
+    const { stored } = await this.#lock(async () => {
       // Older commands for a new subscriber go first.
       await this.#offerIfDue();
       // The local broker keeps a retained message for later subscribers.
@@ -49,17 +49,17 @@ export class CommandInbox {
     this.#storingCount += 1;
     await this.#queue.append({ ...message, prefix: "", arrival }).catch(() => {});
     this.#storingCount -= 1;
-    if (!this.#lock.isFull) this.#dropSurplus();
+    if (this.#lock.activeCount === 0) this.#dropSurplus();
   }
 
   /** Offers the waiting commands to the pods. Rejects if they cannot be read. */
   offerWaiting(): Promise<void> {
     this.#isOfferDue = true;
-    return this.#lock.run(() => this.#offerIfDue());
+    return this.#lock(() => this.#offerIfDue());
   }
 
   close(): Promise<void> {
-    return this.#lock.run(() => this.#queue.close());
+    return this.#lock(() => this.#queue.close());
   }
 
   #dropSurplus(): void {

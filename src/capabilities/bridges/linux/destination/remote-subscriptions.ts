@@ -2,8 +2,9 @@
  * Keeps the subscriptions of `receive` at one destination. Each request has one filter, and waits for the one before:
  * destinations limit the filters of a request, and some refuse a filter by closing the connection.
  */
+
+import pLimit from "p-limit";
 import type { Clock } from "#lib/clock.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { Deadline } from "../../board/deadline.ts";
 import type { ErrorRecord } from "../../board/error-record.ts";
 import { FailedRequests } from "../../board/failed-requests.ts";
@@ -30,7 +31,7 @@ export interface SubscriptionOptions {
 export class RemoteSubscriptions {
   readonly #options: SubscriptionOptions;
   readonly #failures: FailedRequests;
-  readonly #lock = new Semaphore(1);
+  readonly #lock = pLimit(1);
   /** The filters to subscribe to. */
   readonly #due = new Map<string, Replay>();
   /** The filters that the session has, and `receive` no longer. */
@@ -67,7 +68,7 @@ export class RemoteSubscriptions {
   /** Resolves when all requests have been answered or put off. */
   attach(connection: DestinationConnection): Promise<void> {
     const { clock } = this.#options;
-    const sendRequests = () => this.#lock.run(() => this.#sendRequests(connection));
+    const sendRequests = () => this.#lock(() => this.#sendRequests(connection));
     const nextRequests = new Deadline(clock, () => void sendRequests());
     this.#nextRequests = nextRequests;
     void connection.ended.then(() => nextRequests.stop());

@@ -4,8 +4,9 @@
  * Positions from `cursor` to `end` are the backlog. Its last ones may be in memory only. Each write carries the cursor
  * and the counts, and a segment is given up only behind a saved cursor. So a power cut repeats messages but loses none.
  */
+
+import pLimit from "p-limit";
 import type { Clock } from "#lib/clock.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import type { DropReason } from "#protocol/telemetry/bridge-figures.ts";
 import type { Disk } from "#replication/log/disk.ts";
 import type { Arrival, ArrivalClock } from "../../board/arrival-clock.ts";
@@ -70,7 +71,7 @@ export class MessageQueue {
   readonly #reader: GroupReader;
   readonly #state: QueueState;
   readonly #unwritten = new UnwrittenRecords();
-  readonly #diskLock = new Semaphore(1);
+  readonly #diskLock = pLimit(1);
   readonly #nextWrite: Deadline;
   readonly #nextSave: Deadline;
   readonly #nextMemoryCheck: Deadline;
@@ -169,7 +170,7 @@ export class MessageQueue {
 
   /** Takes space for the next messages from the disk now. Rejects if the disk fails. */
   allocateAhead(): Promise<void> {
-    return this.#diskLock.run(async () => {
+    return this.#diskLock(async () => {
       if (this.#isClosed || this.#files.hasAmpleSpace) return;
       await this.#files.beginSegment(this.#writtenEnd, groupOverheadBytesMax, this.#savedCursor, this.#state.cursor);
       // The older files may be given up now, and the counts must not go with them.
@@ -187,8 +188,7 @@ export class MessageQueue {
     const group =
       from >= this.#writtenEnd
         ? undefined
-        : (this.#reader.findLoaded(from) ??
-          (await this.#diskLock.run(() => this.#reader.load(from, this.#writtenEnd))));
+        : (this.#reader.findLoaded(from) ?? (await this.#diskLock(() => this.#reader.load(from, this.#writtenEnd))));
     const messages = group === undefined ? this.#readMemory(from) : decodeFrom(group, from);
     return { from: messages[0]?.position ?? this.end, messages };
   }
@@ -245,7 +245,7 @@ export class MessageQueue {
 
   /** Writes the messages that have arrived so far. With `savesState`, writes a changed state even without any. Never rejects. */
   async flush({ savesState = false } = {}): Promise<void> {
-    await this.#diskLock.run(async () => {
+    await this.#diskLock(async () => {
       try {
         const end = this.#writtenEnd + this.#unwritten.length;
         if (savesState && !this.#isStateSaved) await this.#writeGroup();
@@ -265,7 +265,7 @@ export class MessageQueue {
       deadline.stop();
     if (this.#isMemoryUseSaved || this.mayHaveLostMemory) this.#isStateSaved = false;
     await this.flush({ savesState: true });
-    await this.#diskLock.run(() => this.#files.close());
+    await this.#diskLock(() => this.#files.close());
   }
 
   async #writeGroup(): Promise<void> {
@@ -305,7 +305,7 @@ export class MessageQueue {
   /** Takes the lock for one file at a time, so that writes do not wait for many removals. */
   async #removeUnneededFiles(): Promise<void> {
     for (let hasRemoved = true; hasRemoved;)
-      hasRemoved = await this.#diskLock.run(() => this.#files.removeUnneeded(this.#savedCursor));
+      hasRemoved = await this.#diskLock(() => this.#files.removeUnneeded(this.#savedCursor));
   }
 
   #readMemory(from: number): StoredMessage[] {

@@ -1,5 +1,6 @@
 /** A service's container: image, command, variables, health check, limits and devices. */
 
+import { base64OfText } from "#api/meta/base64.ts";
 import { isAddedVariable } from "#api/rules/secret-scripts.ts";
 import { configKey, envVarName } from "#api/validation/names.ts";
 import {
@@ -14,7 +15,7 @@ import type { Value } from "../value.ts";
 import { type Conversion, type Fields, formatByteQuantity, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { addEngineSettings } from "./engine-keys.ts";
-import { encodeBase64, noteHiddenValues } from "./file-volumes.ts";
+import { noteHiddenValues } from "./file-volumes.ts";
 import { convertHealthCheck } from "./health-check.ts";
 import { moveSecretsToEnvironment } from "./hide-secrets.ts";
 import { convertHooksAndSignal } from "./hooks.ts";
@@ -86,9 +87,7 @@ function convertEnvironment(service: Value, ofPod: readonly Fields[], pod: Draft
 
 /** Encodes a Secret's `data`. With `stringData`, an apply would not remove deleted keys. */
 function encodeSecretData(texts: Readonly<Record<string, string>>): Fields {
-  return Object.fromEntries(
-    Object.entries(texts).map(([key, text]) => [key, encodeBase64(new TextEncoder().encode(text))]),
-  );
+  return Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, base64OfText(text)]));
 }
 
 function convertResources(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {

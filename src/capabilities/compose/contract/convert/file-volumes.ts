@@ -81,7 +81,7 @@ function configKeyForPath(path: string): string {
 }
 
 function encodeFiles(files: readonly SentFile[]): Fields {
-  const entries = files.map(({ path, bytes }) => [configKeyForPath(path), encodeBase64(bytes)]);
+  const entries = files.map(({ path, bytes }) => [configKeyForPath(path), bytes.toBase64()]);
   return { data: omitIfEmpty(Object.fromEntries(entries)) };
 }
 
@@ -202,8 +202,4 @@ export function readExternalName(declared: Value): string | undefined {
   if (external === undefined || !(external.isMap || external.asBoolean())) return undefined;
   const name = declared.get("name");
   return toKubernetesName(((external.isMap ? external.get("name") : undefined) ?? name)?.text() ?? declared.key);
-}
-
-export function encodeBase64(bytes: Uint8Array): string {
-  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 }

@@ -9,8 +9,8 @@ import { configKey } from "#api/validation/names.ts";
 import { mayStopCommandAnnotation } from "#capabilities/rollouts/contract/busy/annotations.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { jsonAs } from "#lib/parse-json.ts";
-import { quoteForShell } from "#lib/quote-for-shell.ts";
 import { Value } from "../value.ts";
+import { quoteForShell } from "./quote-for-shell.ts";
 import { listLabelMaps } from "./stop-question.ts";
 
 export function moveSecretsToEnvironment(service: Value): void {

@@ -1,9 +1,9 @@
 /** A service's `post_start`, `pre_stop` and `stop_signal`. */
 
-import { quoteForShell } from "#lib/quote-for-shell.ts";
 import type { Value } from "../value.ts";
 import { type Fields, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
+import { quoteForShell } from "./quote-for-shell.ts";
 
 /** Returns the container's `lifecycle` field. */
 export function convertHooksAndSignal(service: Value, pod: DraftPod): Fields | undefined {

@@ -1,10 +1,10 @@
 /** Converts Traefik's labels to Ingresses, which the boards' own proxy serves. */
+import { base64OfText } from "#api/meta/base64.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { sameJson } from "#lib/same-json.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
-import { encodeBase64 } from "./file-volumes.ts";
 import { isEngineSocket } from "./mounts.ts";
 import { addService } from "./network.ts";
 import { splitLabel, TraefikLabels } from "./traefik-labels.ts";
@@ -197,7 +197,7 @@ function addIngress(router: Router, all: readonly Router[], { pod, labels, conve
   const issuer = hosts.length > 0 && certificateResolver ? toKubernetesName(certificateResolver) : undefined;
   const users = middlewares.passwords && `${name}-users`;
   if (users !== undefined) {
-    const auth = encodeBase64(new TextEncoder().encode(middlewares.passwords?.join("\n") ?? ""));
+    const auth = base64OfText(middlewares.passwords?.join("\n") ?? "");
     conversion.add({ apiVersion: "v1", kind: "Secret", name: users, ...object }, { data: { auth } });
   }
   const wide = routes.filter((route) => mustMatchLongerNames(route, router, all));

@@ -1,4 +1,5 @@
 /** Saves a voter's series, and reads them again. A save adds only the steps that have changed since the last one. */
+import pLimit from "p-limit";
 import type { Environment } from "#client/controller.ts";
 import { delay } from "#lib/clock.ts";
 import { epochMs } from "#lib/dates.ts";
@@ -30,8 +31,7 @@ export class ChartSaver {
   readonly #file: ChartsFile;
   readonly #environment: Environment;
   readonly #signal: AbortSignal;
-  /** The last job. Jobs run in turn, and none rejects. */
-  #queue: Promise<void> = Promise.resolve();
+  readonly #inTurn = pLimit(1);
   #isLoaded = false;
   #fault: string | undefined;
   #isProblemWaiting = false;
@@ -85,7 +85,7 @@ export class ChartSaver {
   }
 
   #enqueue(job: () => Promise<void>): Promise<void> {
-    this.#queue = this.#queue.then(job).then(
+    return this.#inTurn(job).then(
       () => {
         this.#fault = undefined;
       },
@@ -94,7 +94,6 @@ export class ChartSaver {
         this.#environment.log.warn("cannot read or save the charts", { error: this.#fault });
       },
     );
-    return this.#queue;
   }
 
   async #load(): Promise<void> {

@@ -9,7 +9,7 @@ export type Compression = keyof typeof marks;
 const chunkSize = 256 * 1024;
 
 export function detectCompression(head: Uint8Array): Compression | undefined {
-  const hex = Buffer.from(head.subarray(0, 6)).toString("hex");
+  const hex = head.subarray(0, 6).toHex();
   // A zstd file may begin with a skippable frame, which has its own magic number.
   if (/^5.2a4d18/.test(hex)) return "zstd";
   return (["gzip", "zstd", "xz", "bzip2"] as const).find((name) => hex.startsWith(marks[name]));

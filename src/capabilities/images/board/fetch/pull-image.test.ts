@@ -192,7 +192,7 @@ describe("a pull that fails says why:", () => {
     const asked: number[] = [];
     board.engine.freeBytes = 1_000_000;
     await expect(pull(board, reference, { makeSpace: async (bytes) => void asked.push(bytes) })).rejects.toThrow(
-      /no space for it: it needs at least 34\.\d MB/,
+      /no space for it: it needs at least 34(\.\d)? MB/,
     );
     expect(asked).toEqual([expect.closeTo(2_400_000, -5)]);
     expect(registry.sentBytes).toBeLessThan(2_000);

@@ -1,6 +1,8 @@
 /** The metadata of a board's blobs. Written only when an image is added or removed. */
+
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import pLimit from "p-limit";
 import { z } from "zod";
 import { assert } from "#lib/assert.ts";
 import { hasErrorCode, messageOf } from "#lib/errors.ts";
@@ -33,7 +35,7 @@ export class Catalogue {
   readonly #path: string;
   #entries = new Map<string, CatalogueEntry>();
   #isUnsaved = false;
-  #saving = Promise.resolve();
+  readonly #saves = pLimit(1);
 
   constructor(path: string) {
     this.#path = path;
@@ -120,8 +122,7 @@ export class Catalogue {
         throw thrown;
       }
     };
-    this.#saving = this.#saving.then(write, write);
-    return this.#saving;
+    return this.#saves(write);
   }
 
   #setEntry(digest: string, entry: CatalogueEntry): void {

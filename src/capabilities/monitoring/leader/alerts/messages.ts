@@ -1,5 +1,6 @@
 /** The messages for ntfy, webhooks, MQTT and Alertmanager. Pure. */
 
+import { base64OfText } from "#api/meta/base64.ts";
 import { formatTime } from "#api/meta/time.ts";
 import type { Alert } from "../../contract/alert-receiver.ts";
 import type { WebRequest } from "../ports.ts";
@@ -72,5 +73,5 @@ function formatAdviceWithLog({ advice, log }: Alert): string | undefined {
 /** Encodes text by RFC 2047 if it is not plain ASCII, or could be mistaken for that encoding. */
 function encodeHeaderValue(text: string): string {
   if (/^[ -~]*$/.test(text) && !text.includes("=?")) return text;
-  return `=?UTF-8?B?${btoa(String.fromCharCode(...new TextEncoder().encode(text)))}?=`;
+  return `=?UTF-8?B?${base64OfText(text)}?=`;
 }

@@ -1,6 +1,7 @@
 /** Asks one pod's container again and again while an update waits for it, and decides when its turn may stop it. */
 
 import { join } from "node:path";
+import pLimit from "p-limit";
 import type { ExtensionHost } from "#agent/extension.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { containerOrderAnnotation } from "#api/rules/container-order.ts";
@@ -20,7 +21,7 @@ export class AskedPod {
   #isReleased = false;
   #record: WaitRecord | undefined;
   /** Questions and writes run one after another. */
-  #work = Promise.resolve();
+  readonly #inTurn = pLimit(1);
   #cancelTimer = () => {};
 
   constructor(host: ExtensionHost, uid: string) {
@@ -103,7 +104,7 @@ export class AskedPod {
   }
 
   #enqueue(step: () => Promise<void>): void {
-    this.#work = this.#work.then(step).catch(this.#host.board.onError);
+    this.#inTurn(step).catch(this.#host.board.onError);
   }
 }
 

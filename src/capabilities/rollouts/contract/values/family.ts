@@ -1,5 +1,3 @@
-/** Helpers for a "family": a ConfigMap or Secret with its per-board variants. For code that has no cache. */
-import { bytesOfBase64 } from "#api/meta/base64.ts";
 import { dataEntries, type Entry, resolveValues, variantPriority } from "./resolve.ts";
 import { type Board, selectsBoard, type Values, variantSelection, variantSelectorText } from "./variant.ts";
 import { findVariantFaults, type VariantFault } from "./variant-faults.ts";
@@ -67,7 +65,7 @@ function toDisplayValues(entries: ReadonlyMap<string, Entry>): readonly ShownVal
 }
 
 function decodeEntry({ value, isBase64 }: Entry): string | undefined {
-  return isBase64 ? decodeUtf8(bytesOfBase64(value)) : value;
+  return isBase64 ? decodeUtf8(Uint8Array.fromBase64(value)) : value;
 }
 
 /** Decodes UTF-8; undefined for invalid bytes. A byte order mark is kept. */

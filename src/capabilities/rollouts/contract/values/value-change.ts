@@ -2,7 +2,6 @@
 
 import { apiPath, pathOfObject, resourceOfKind } from "#api/api-path.ts";
 import type { ApiRequest } from "#api/exchange.ts";
-import { base64OfBytes } from "#api/meta/base64.ts";
 import { variantOfLabel } from "#api/rules/variant-label.ts";
 import { UsageError } from "#lib/errors.ts";
 import { hashName } from "#lib/hash-name.ts";
@@ -121,8 +120,8 @@ function planVariantUpdate(variant: Values, changes: ValueChanges): VariantWrite
 function encodeChanges({ kind }: Values, changes: ValueChanges) {
   return Array.from(changes, ([key, bytes]) => {
     if (bytes === undefined) return { key, field: undefined, value: undefined };
-    const text = kind === "Secret" ? base64OfBytes(bytes) : decodeUtf8(bytes);
-    return { key, field: text === undefined ? "binaryData" : "data", value: text ?? base64OfBytes(bytes) };
+    const text = kind === "Secret" ? bytes.toBase64() : decodeUtf8(bytes);
+    return { key, field: text === undefined ? "binaryData" : "data", value: text ?? bytes.toBase64() };
   });
 }
 

@@ -1,6 +1,6 @@
+import pLimit from "p-limit";
 import { expect, it } from "vitest";
 import { silentLogger } from "#lib/logger.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import type { Loose } from "#test/support/apiserver/test-api.ts";
 import { passTime } from "#test/support/lib/pass-time.ts";
 import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
@@ -20,7 +20,7 @@ it.each([
   };
   const volume = { name: "db", claim: { name: "db" }, plan: { ...createInitialPlan("b1"), moveTo: "b2" } };
   const shipment: Loose = { keeper: "b2", volumes: [volume] };
-  const options: Loose = { shipment, passes: new Semaphore(1), knownOf: () => ({}), onChange: () => {} };
+  const options: Loose = { shipment, passes: pLimit(1), knownOf: () => ({}), onChange: () => {} };
   const sender = new CopySender(context, options);
   await passTime(clock, 60_000, 1_000);
   expect(sender.failures.size).toBe(count);

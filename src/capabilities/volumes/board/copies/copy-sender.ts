@@ -1,11 +1,11 @@
 /** Renews one keeper's copies of one volume, or of a group's volumes, at their interval. It needs no voter. */
 
+import type { LimitFunction } from "p-limit";
 import { doublingMs } from "#lib/backoff.ts";
 import { delay } from "#lib/clock.ts";
 import { epochMs } from "#lib/dates.ts";
 import { hasErrorCode, messageOf } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
-import type { Semaphore } from "#lib/semaphore.ts";
 import { untilAborted } from "#lib/until-aborted.ts";
 import type { SendFailure } from "../../contract/copy-report.ts";
 import { copyEmptyAnnotation } from "../../contract/copy-settings.ts";
@@ -35,7 +35,7 @@ export interface SenderOptions {
   /** Resolves when the earlier senders of these volumes have ended. */
   readonly after: Promise<unknown>;
   /** Limits the passes that read the board's disks at the same time. */
-  readonly passes: Semaphore;
+  readonly passes: LimitFunction;
   /** Returns the latest facts, because a sender outlasts changes of the remembered position. */
   readonly knownOf: (volume: string) => KnownVolume;
   readonly onChange: (volume: string) => void;
@@ -106,9 +106,9 @@ export class CopySender {
   }
 
   /** Runs a pass when a slot is free. Stopping the sender cancels the wait, but waits for a running pass. */
-  async #runQueuedPass(passes: Semaphore): Promise<void> {
+  async #runQueuedPass(passes: LimitFunction): Promise<void> {
     let pass: Promise<void> | undefined;
-    const turn = passes.run(() => {
+    const turn = passes(() => {
       pass = this.#runPass();
       return pass;
     });

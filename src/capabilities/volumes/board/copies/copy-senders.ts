@@ -1,6 +1,6 @@
 /** Starts and stops the board's senders: one for each receiving board and group of volumes. */
 
-import { Semaphore } from "#lib/semaphore.ts";
+import pLimit from "p-limit";
 import type { SendFailure } from "../../contract/copy-report.ts";
 import type { KnownVolume } from "../positions/data-positions.ts";
 import { CopySender } from "./copy-sender.ts";
@@ -13,7 +13,7 @@ const passesAtOnce = 2;
 export class CopySenders {
   readonly #context: CopyContext;
   readonly #onChange: (volume: string) => void;
-  readonly #passes = new Semaphore(passesAtOnce);
+  readonly #passes = pLimit(passesAtOnce);
   readonly #senders = new Map<string, CopySender>();
   readonly #ending = new Set<CopySender>();
   /** The volumes whose directories the board has seen. */

@@ -2,7 +2,7 @@
  * Records which copies on this board were taken at the same moment. One write of this record commits a whole group's
  * update, once all its journals are ready. After a power cut, only the recorded journals are applied.
  */
-import { Semaphore } from "#lib/semaphore.ts";
+import pLimit from "p-limit";
 import type { Offer } from "./greeting.ts";
 import type { CopyFiles, Moment } from "./ports.ts";
 
@@ -16,7 +16,7 @@ interface PendingPass {
 
 export class Moments {
   readonly #files: Pick<CopyFiles, "writeMoments">;
-  readonly #writes = new Semaphore(1);
+  readonly #writes = pLimit(1);
   /** The group passes that still wait for some of their volumes, by pass ID. */
   readonly #pendingPasses = new Map<string, PendingPass>();
   /** The volumes whose copy's time differs from the recorded one, as after an update without their group. */
@@ -63,7 +63,7 @@ export class Moments {
     if (times.size < size) this.#pendingPasses.set(id, pending);
     else {
       this.#pendingPasses.delete(id);
-      decision.resolve(this.#writes.run(() => this.#recordCopyTimes(times)));
+      decision.resolve(this.#writes(() => this.#recordCopyTimes(times)));
     }
     signal.addEventListener("abort", giveUp);
     await decision.promise.finally(() => signal.removeEventListener("abort", giveUp));
@@ -71,7 +71,7 @@ export class Moments {
 
   /** Removes the volume from the record. Call this when the board no longer has its copy. */
   forget(volume: string): Promise<void> {
-    return this.#writes.run(async () => {
+    return this.#writes(async () => {
       if (this.timeOf(volume) !== undefined) await this.#saveMoments(withoutVolumes(this.#moments, [volume]));
       this.#differing.delete(volume);
     });

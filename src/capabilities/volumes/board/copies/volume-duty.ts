@@ -1,10 +1,10 @@
 /** Carries out this board's role for one copied volume: sends it, keeps a copy, promotes it, or clears old data. */
 
+import pLimit from "p-limit";
 import { messageOf } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
 import { sameJson } from "#lib/same-json.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { type CopyPlan, staleAfterMs } from "../../contract/copy-plan.ts";
 import type { CopyReport, ReportedCopy } from "../../contract/copy-report.ts";
 import { toBranchEnd } from "../../contract/position.ts";
@@ -49,7 +49,7 @@ export class VolumeDuty {
   readonly #options: DutyOptions;
   readonly #loop: PartLoop;
   /** Serializes all access to the copy and the record. */
-  readonly #turns = new Semaphore(1);
+  readonly #turns = pLimit(1);
   readonly #record: StoredRecord;
   readonly #former: FormerDirectories;
   #volume: PlannedVolume | undefined;
@@ -109,7 +109,7 @@ export class VolumeDuty {
     const incoming = { from, epoch: offer.epoch, ending: new AbortController() };
     this.#incoming = incoming;
     try {
-      await this.#turns.run(() => this.#receivePass(offer, offeredMs, link, incoming.ending.signal));
+      await this.#turns(() => this.#receivePass(offer, offeredMs, link, incoming.ending.signal));
     } finally {
       if (this.#incoming === incoming) this.#incoming = undefined;
       this.#loop.wake();
@@ -122,7 +122,7 @@ export class VolumeDuty {
     this.#incoming?.ending.abort(new Error("the board is stopping"));
     await this.#loop.stop();
     await this.localCopy.checks.stop();
-    await this.#turns.run(async () => {});
+    await this.#turns(async () => {});
   }
 
   #findRefusalReason(name: string, epoch: number): string | undefined {
@@ -172,7 +172,7 @@ export class VolumeDuty {
       const sendMs = await this.#updateSourceState(volume);
       // Skips the directories during a transfer, which may take hours. Still reports, as the copy may become stale.
       const isReceiving = this.#incoming?.ending.signal.aborted === false;
-      if (!isReceiving) await this.#turns.run(() => this.#reconcileDirectories(volume, this.#isInStep));
+      if (!isReceiving) await this.#turns(() => this.#reconcileDirectories(volume, this.#isInStep));
       if (this.#isOpen || this.localCopy.isComplete) this.#publishReport(volume, this.#absence);
       if (this.#absence !== undefined) return { againMs: diskEveryMs };
       const staleMs = volume && this.localCopy.isComplete ? this.localCopy.msUntilStale(staleAfterMs(volume.plan)) : 0;

@@ -1,9 +1,9 @@
 /** The board's file of kept data. Each volume is in one record at most, and one write changes all volumes of a record. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import pLimit from "p-limit";
 import { z } from "zod";
 import { jsonAs } from "#lib/parse-json.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import type { VolumeDirectories } from "../volume-directories.ts";
 import { type KeptRecord, keptRecordSchema } from "./plan.ts";
 
@@ -11,7 +11,7 @@ const fileName = ".updates.json";
 
 export class KeptRecords {
   readonly #directories: VolumeDirectories;
-  readonly #writes = new Semaphore(1);
+  readonly #writes = pLimit(1);
   #all: readonly KeptRecord[];
 
   private constructor(directories: VolumeDirectories, all: readonly KeptRecord[]) {
@@ -46,7 +46,7 @@ export class KeptRecords {
   async #replaceAll(all: readonly KeptRecord[]): Promise<void> {
     const { calls, volumesDirectory, changes } = this.#directories;
     this.#all = all;
-    await this.#writes.run(() => calls.writeDurably(join(volumesDirectory, fileName), JSON.stringify(this.#all)));
+    await this.#writes(() => calls.writeDurably(join(volumesDirectory, fileName), JSON.stringify(this.#all)));
     changes.send({ type: "changed" });
   }
 }

@@ -6,6 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { lstat, readFile, rename, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import pLimit from "p-limit";
 import type { SpareSpace } from "#agent/disk/spare-space.ts";
 import type { DiskSpace } from "#agent/ports/machine.ts";
 import { makeDirectories } from "#agent/volumes/make-path.ts";
@@ -15,7 +16,6 @@ import { epochMs } from "#lib/dates.ts";
 import { hasErrorCode, ignoreMissingPath, messageOf } from "#lib/errors.ts";
 import type { Logger } from "#lib/logger.ts";
 import { parseJsonOrUndefined } from "#lib/parse-json.ts";
-import { Semaphore } from "#lib/semaphore.ts";
 import { trashName } from "../../contract/directory-names.ts";
 import { defaultTrashMs } from "../../contract/trash-time.ts";
 import { isRedundantData } from "../../contract/volume-report.ts";
@@ -66,9 +66,9 @@ export class Trash implements SpareSpace {
   /** The IDs of files that are on their way back into their claims. */
   readonly #pinned = new Set<string>();
   /** Serializes renames in the trash, which are quick. */
-  readonly #renames = new Semaphore(1);
+  readonly #renames = pLimit(1);
   /** Serializes removals, which may take minutes. A caller that needs space waits for the one in progress. */
-  readonly #removals = new Semaphore(1);
+  readonly #removals = pLimit(1);
 
   constructor(options: TrashOptions) {
     this.#options = options;
@@ -92,7 +92,7 @@ export class Trash implements SpareSpace {
   /** Adds an entry to the trash of `disk`, and returns its ID. `move` brings the data to the entry's path, or rejects. */
   putWith(disk: string, about: NewNote, move: (path: string) => Promise<void>): Promise<string> {
     const { calls, clock, onPut } = this.#options;
-    return this.#renames.run(async () => {
+    return this.#renames(async () => {
       await this.#loadEntries(disk);
       if (await makeDirectories(join(disk, trashName), 0o700)) await calls.syncDirectory(disk);
       const id = randomBytes(4).toString("hex");
@@ -122,7 +122,7 @@ export class Trash implements SpareSpace {
   async withPinned<T>(id: string, action: (entry: TrashEntry | undefined) => Promise<T>): Promise<T> {
     this.#pinned.add(id);
     try {
-      return await action(await this.#renames.run(async () => this.#entries.get(id)));
+      return await action(await this.#renames(async () => this.#entries.get(id)));
     } finally {
       this.#pinned.delete(id);
     }
@@ -132,7 +132,7 @@ export class Trash implements SpareSpace {
   takeBack(directory: string, id?: string): Promise<boolean> {
     const { calls, isWanted } = this.#options;
     const disk = dirname(directory);
-    return this.#renames.run(async () => {
+    return this.#renames(async () => {
       await this.#loadEntries(disk);
       const cameFromThere = (each: TrashEntry) => each.disk === disk && each.note.name === basename(directory);
       const entry = id === undefined ? this.entries.find(cameFromThere) : this.#entries.get(id);
@@ -147,13 +147,13 @@ export class Trash implements SpareSpace {
 
   /** Rereads the trash of a disk. Writes nothing, except to remove metadata files that have no directory. */
   read(disk: string): Promise<void> {
-    return this.#renames.run(() => this.#loadEntries(disk));
+    return this.#renames(() => this.#loadEntries(disk));
   }
 
   /** Measures and records the size of an entry, which may take minutes. */
   async measure({ id, path }: TrashEntry): Promise<void> {
     const bytes = await this.#options.calls.bytesIn(path);
-    await this.#renames.run(async () => {
+    await this.#renames(async () => {
       const entry = this.#entries.get(id);
       if (entry === undefined) return;
       const note = { ...entry.note, bytes };
@@ -167,7 +167,7 @@ export class Trash implements SpareSpace {
   saveTimes(log: Logger): Promise<void> {
     const { calls, clock } = this.#options;
     const monotonicMs = clock.monotonicMs();
-    return this.#renames.run(async () => {
+    return this.#renames(async () => {
       const due = this.entriesAndFiles.filter(({ seenMs }) => monotonicMs - seenMs >= savedMsMin);
       for (const [disk, entries] of Map.groupBy(due, (entry) => entry.disk)) {
         try {
@@ -182,17 +182,17 @@ export class Trash implements SpareSpace {
   }
 
   remove(id: string, cause: RemovalCause): Promise<void> {
-    return this.#removals.run(() => this.#removeEntry(id, cause));
+    return this.#removals(() => this.#removeEntry(id, cause));
   }
 
   /** Resolves when the removals that have begun have freed their space. */
   waitForRemovals(): Promise<void> {
-    return this.#removals.run(async () => {});
+    return this.#removals(async () => {});
   }
 
   /** Finishes interrupted removals. */
   removeRemains(): Promise<void> {
-    return this.#removals.run(async () => {
+    return this.#removals(async () => {
       for (const path of this.#remains) await this.#removeTree(path);
     });
   }
@@ -225,7 +225,7 @@ export class Trash implements SpareSpace {
     mayGo: (entry: TrashEntry) => boolean = () => true,
   ): Promise<void> {
     const { calls, clock } = this.#options;
-    return this.#removals.run(async () => {
+    return this.#removals(async () => {
       const disks = await this.#findDisksOnDevice(device);
       const [disk] = disks;
       if (disk === undefined) return;
@@ -283,7 +283,7 @@ export class Trash implements SpareSpace {
   /** Deletes an entry. Renames it first, so that a half-deleted directory cannot be restored after a power cut. */
   async #removeEntry(id: string, cause: RemovalCause): Promise<void> {
     const { calls, isWanted, isHeld, onRemoved } = this.#options;
-    const doomed = await this.#renames.run(async () => {
+    const doomed = await this.#renames(async () => {
       const entry = this.#entries.get(id);
       if (entry === undefined || isWanted(entry) || this.#pinned.has(id)) return undefined;
       if (cause !== "emptied" && isHeld(entry)) return undefined;

@@ -1,4 +1,5 @@
 /** Turns a file into the text of an editor, and the edited text into a file with the same encoding and line ends. */
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 
 /** Larger files are downloaded and uploaded instead. */
 export const editableBytesMax = 256 * 1024;
@@ -15,7 +16,7 @@ const byteOrderMark = "\ufeff";
 
 /** Returns undefined unless the bytes are text: UTF-8, or UTF-16 with a byte-order mark. */
 export function toEditableText(bytes: Uint8Array): EditableText | undefined {
-  const encoding = detectEncoding(bytes);
+  const encoding = getBOMEncoding(bytes) ?? "utf-8";
   const decoded = decodeExactly(bytes, encoding);
   if (decoded === undefined || decoded.includes("\0")) return undefined;
   const mark = decoded.startsWith(byteOrderMark) ? byteOrderMark : "";
@@ -36,11 +37,6 @@ function restoreLineEnds(original: string, edited: string): string {
   const editedLines = edited.split("\n");
   const last = editedLines.pop();
   return editedLines.map((text) => text + (unused.get(text)?.pop()?.end ?? commonest)).join("") + last;
-}
-
-function detectEncoding([first, second]: Uint8Array): Encoding {
-  if (first === 0xff && second === 0xfe) return "utf-16le";
-  return first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
 }
 
 function decodeExactly(bytes: Uint8Array, encoding: Encoding): string | undefined {

@@ -74,5 +74,5 @@ function decodeOrUndefined(bytes: Uint8Array): string | undefined {
 }
 
 function escapeBytes(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
+  return bytes.toHex().replace(/../g, "\\x$&");
 }
