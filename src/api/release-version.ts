@@ -1,5 +1,5 @@
 /**
- * Versions of Bramble: `0.6.0` for a release, and `0.6.0.20270102093000` for a later build. They contain only numbers
+ * Versions of Bramble: `1.2.0` for a release, and `1.2.0.20270102093000` for a later build. They contain only numbers
  * and dots, so dpkg and the starter sort them like this module, and they are valid in names and labels.
  */
 
@@ -17,10 +17,15 @@ export function compareVersions(one: string, other: string): number {
   return place === undefined ? 0 : Math.sign((ones[place] ?? -1) - (others[place] ?? -1));
 }
 
-/** The version in a Node's `kubeletVersion`, `v1.34.0+bramble.0.6.0`; undefined if it has none. */
+/** The version in a Node's `kubeletVersion`, `v1.34.0+bramble.1.2.0`; undefined if it has none. */
 export function versionOfKubelet(kubeletVersion: string): string | undefined {
   const [, version = ""] = kubeletVersion.split("+bramble.");
   return isVersion(version) ? version : undefined;
+}
+
+/** Whether a `kubeletVersion` names a release before `version`. False if it names none. */
+export function isKubeletBefore(kubeletVersion: string, version: string): boolean {
+  return compareVersions(versionOfKubelet(kubeletVersion) ?? version, version) < 0;
 }
 
 function parseVersionNumbers(text: string): readonly number[] {

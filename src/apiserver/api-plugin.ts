@@ -8,7 +8,6 @@ import type { ApiObject, ObjectMeta } from "#api/meta/object-meta.ts";
 import type { AnyResource, Resource } from "#api/resource.ts";
 import type { BoardStreams } from "#protocol/board-stream.ts";
 import type { MutatingStep, ValidatingStep } from "./admission/admission.ts";
-import type { Feature } from "./admission/release-features.ts";
 import type { HiddenFromBoard } from "./authorization/node/board-objects.ts";
 import type { PluginStream, StreamedSubresource } from "./streams/plugin-stream.ts";
 import type { BoardQuery } from "./streams/proxy/node-proxy.ts";
@@ -22,8 +21,6 @@ export interface ApiPlugin {
   readonly admission?: AdmissionSteps;
   /** The annotations in which the fleet reports on pods, claims and workloads. Users can remove them, but not set them. */
   readonly fleetReports?: readonly string[];
-  /** Features that older releases lack. They are refused until all voters have them. */
-  readonly features?: readonly Feature[];
   /** Default roles. Each new leader restores them. */
   readonly clusterRoles?: readonly ClusterRole[];
   /** Objects that each new leader creates if they are missing. Throws `ApiError`. */

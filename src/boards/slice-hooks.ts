@@ -18,6 +18,8 @@ export interface SliceHooks {
    * the pods in another board's slice.
    */
   objectsFor?(board: string, pods: readonly Pod[], podsOf: (board: string) => readonly Pod[]): readonly SliceObject[];
+  /** All that a board gets whose release is too old for a slice. Changes need `touchAll`. */
+  objectsForReturning?(board: string): readonly SliceObject[];
   /** Pods of other boards that this board gets too, with all that they refer to. Its agent does not run them. */
   podsHeldReady?(board: string): readonly Pod[];
   /** The boards whose slices depend on this board's pods. They are computed again whenever this board's is. */

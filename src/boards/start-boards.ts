@@ -13,6 +13,7 @@ import { versionNumber } from "#client/resource-version.ts";
 import type { SharedInformers } from "#client/shared-informers.ts";
 import { epochMs } from "#lib/dates.ts";
 import { messageOf } from "#lib/errors.ts";
+import { previousRelease } from "#previous-release/contract/runs-previous-release.ts";
 import { type BoardLinks, helloSchema, reportSchema, tokenRequestSchema } from "#protocol/board-link.ts";
 import { fleetQuestionSchema } from "#protocol/fleet-part.ts";
 import type { FormerVoters } from "#protocol/recovery-exchange.ts";
@@ -25,6 +26,7 @@ import { listPeerTopics } from "./fleet-part/policy-peers.ts";
 import { type PresenceChannel, reportPresence } from "./presence/presence-reporter.ts";
 import { wireGuardKeysOf } from "./reports/plan.ts";
 import { ReportReceiver } from "./reports/report-receiver.ts";
+import { ReturningBoards } from "./returning-boards.ts";
 import { informerSource } from "./slice/informer-source.ts";
 import { listPodsOfSlice, listPoliciesOfPods } from "./slice/plan.ts";
 import type { FleetVoter } from "./slice/reductions.ts";
@@ -51,6 +53,8 @@ export interface BoardsOptions extends Environment {
   /** Calls back when this voter's clock has been set. Returns a function that ends this. */
   readonly onTimeChange?: (listener: () => void) => () => void;
   readonly extensions: readonly SliceExtension[];
+  /** The oldest release that gets slices. A board with an older one gets only what its upgrade needs. */
+  readonly previousVersion?: string;
   /** The voters and the addresses of their control brokers. */
   readonly voters: () => readonly FleetVoter[];
   /** The voters that lost their vote in a recovery. */
@@ -65,7 +69,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   const voters = () => options.voters().filter(({ role }) => role !== "learner");
   const onTouched = (board: string | undefined) => {
     slices.scheduleUpdate(board);
-    if (board === undefined) return;
+    if (board === undefined) return returning.update();
     fleet.podsChanged(board);
     for (const other of hooks.flatMap((each) => each.boardsHoldingPodsOf?.(board) ?? [])) {
       slices.scheduleUpdate(other);
@@ -118,14 +122,31 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   const nodesWithKey = source.nodeInformer.cache.indexBy(wireGuardKeysOf).get;
   const turns = new Turns(clock);
   const desk = new ReportReceiver({ ...options, turns, cachedPod, nodesWithKey, hooks });
+  const returning = new ReturningBoards({
+    previousVersion: options.previousVersion ?? previousRelease,
+    links,
+    reports: desk,
+    refresh: () => refresh(signal),
+    objectsFor: (board) => hooks.flatMap((each) => each.objectsForReturning?.(board) ?? []),
+    trustedNowMs: options.trustedNowMs,
+  });
   const isBoard = (name: string) => source.nodeInformer.cache.get(name) !== undefined;
   const passNote = passTunnelNotes({ links, voters: options.notes, isBoard, clock });
+
+  const endSlices = (board: string) => {
+    links.setPacking?.(board, false);
+    slices.endSession(board);
+    fleet.endSession(board);
+  };
 
   links.onMessage((board, kind, payload) => {
     if (signal.aborted) return;
     try {
       const body: unknown = JSON.parse(new TextDecoder().decode(payload));
-      if (kind === "hello") {
+      if (returning.receive(board, kind, body)) {
+        // A board that has just gone back to its old program may still have sessions of the new one.
+        if (kind === "hello") endSlices(board);
+      } else if (kind === "hello") {
         const hello = helloSchema.parse(body);
         links.setPacking?.(board, hello.takesPacked === true);
         desk.startSession(board, hello.session);
@@ -158,9 +179,8 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   });
   links.onPresence((board, connected) => {
     if (connected) return;
-    links.setPacking?.(board, false);
-    slices.endSession(board);
-    fleet.endSession(board);
+    endSlices(board);
+    returning.endSession(board);
     desk.endSession(board);
   });
   reportPresence(links, presence, clock, signal);

@@ -26,6 +26,8 @@ export interface ControllerHooks {
   readonly podCreator?: PodCreator;
   /** Whether an offline board may be in a slow planned restart. Its pods are then evicted later. */
   readonly mayRestartSlowly?: (node: Node) => boolean;
+  /** Says what to do about a board whose release is too old for the fleet; undefined for any other board. */
+  readonly explainOutdated?: (node: Node) => string | undefined;
   /**
    * Whether a pod stays on a board that is unreachable or not Ready, although its toleration has ended. The question is
    * repeated every few seconds while the answer is yes.

@@ -1,7 +1,6 @@
 /** The page of boards in Chromium: its filters, and the actions for ticked boards. */
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { skippedOnRequest } from "#capabilities/upgrades/contract/steering.ts";
 import { releaseImages } from "#capabilities/upgrades/leader/release-images.ts";
 import { samplePod, sampleStatus, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
@@ -135,7 +134,7 @@ it("upgrades ticked boards with the release that the fleet holds, and has a comm
   for (const image of releaseImages(upgrade, () => true))
     await fixture.create("/apis/bramble.io/v1/loadedimages", image);
   const done = { name: "pi-2", state: "Done" };
-  const skipped = skip.map((name) => ({ name, state: "Skipped", message: skippedOnRequest }));
+  const skipped = skip.map((name) => ({ name, state: "Skipped", reason: "OnRequest" }));
   await fixture.setStatus(path, upgrade, { phase: "Complete", boards: [done, ...skipped] });
   await page.keyboard.press("Escape");
   await begin("Upgrade", "pi-2", "pi-4", "pi-6");

@@ -1,4 +1,5 @@
 /** Opens the fleets of `test/fixtures`. */
+
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -18,6 +19,7 @@ import { readVoterRecord } from "#daemon/voter/voter-record.ts";
 import { fleetDate } from "#lib/dates.ts";
 import { silentLogger as log } from "#lib/logger.ts";
 import { MetricRegistry } from "#lib/metrics.ts";
+import type { MigratedState } from "#migrations/migrate-state.ts";
 import { FileDisk } from "#platform/disk/file-disk.ts";
 import { FleetDirectory } from "#platform/host/fleet-directory.ts";
 import { secureRandom as random } from "#platform/host/secure-random.ts";
@@ -28,6 +30,7 @@ import { LevelStateBackend } from "#platform/level/level-state-backend.ts";
 import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
 import { openReplicatedStore } from "#replication/open-replicated-store.ts";
 import type { VoterId } from "#replication/ports.ts";
+import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
 import { eventually } from "#test/support/lib/eventually.ts";
 
 export const fixtures = join(import.meta.dirname, "../fixtures");
@@ -114,7 +117,10 @@ export async function sliceOn(dataDir: string): Promise<SliceView> {
 }
 
 /** Starts the voter whose data `path` holds, and asks `questions` of its API once it leads. */
-export async function askVoter(path: string, questions: (client: ApiClient) => Promise<void>): Promise<void> {
+export async function askVoter<T>(
+  path: string,
+  questions: (client: ApiClient, state: MigratedState & { readonly voter: ReplicatedVoter }) => Promise<T>,
+): Promise<T> {
   const directory = new FleetDirectory(path);
   const { voterId, members, bootstrap } = await directory.readIdentity();
   const id = voterId as VoterId;
@@ -151,7 +157,9 @@ export async function askVoter(path: string, questions: (client: ApiClient) => P
       log,
       newUid: randomUUID,
     });
-    await questions(new ApiClient(api.asTransport({ user: "admin", groups: ["system:masters"] })));
+    const client = new ApiClient(api.asTransport({ user: "admin", groups: ["system:masters"] }));
+    const { leadership } = voter;
+    return await questions(client, { client, store, voter, term: leadership.role === "leader" ? leadership.term : 0 });
   } finally {
     await voter.close();
   }

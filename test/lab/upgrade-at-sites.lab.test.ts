@@ -1,12 +1,15 @@
 /**
  * The owner upgrades a working fleet of the last release with `bramble upgrade`. The voters stand at one site. b4 and b5 each
- * stand at another one, behind a NAT router. b4 has a database and a bridge's backlog, and b5 is metered.
+ * stand at another one, behind a NAT router. b4 has a database and a bridge's backlog. b5 is metered, and stays away until the
+ * fleet is two releases ahead.
  *
  * @module-tag long
  */
+
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { formatFile } from "#migrations/contract/format.ts";
 import { runLongCommand } from "#platform/host/run-command.ts";
 import { sampleImageName } from "#scripts/sample-image.ts";
 import { lastRelease } from "./earlier-releases.ts";
@@ -30,7 +33,8 @@ const voters = ["b1", "b2", "b3"];
 const boards = [...voters, "b4", "b5"];
 /** `hello` on each board, the diary, the database and the sensor. */
 const podCount = boards.length + 3;
-const nextVersion = "99.0.0";
+const nextVersion = "98.0.0";
+const laterVersion = "99.0.0";
 const backlog = Array.from({ length: 200 }, (_, index) => index + 1);
 const composeFile = `name: kiosk
 services:
@@ -56,6 +60,10 @@ let before: Awaited<ReturnType<typeof describeWork>>;
 function bramble(build: string, line: string): Promise<string> {
   const onLaptop = ["env", `--chdir=${user.folder}`, `HOME=${user.folder}`, `KUBECONFIG=${lab.kubeconfig}`] as const;
   return runLongCommand([...onLaptop, programOf(build), ...line.split(" ")]);
+}
+
+function readLog(board: string): string {
+  return readFileSync(join(boardPaths(name, board).logs, "bramble.log"), "utf8");
 }
 
 async function runIn(board: string, container: string, script: string): Promise<string> {
@@ -105,7 +113,7 @@ async function startFleet(): Promise<void> {
     empty: true,
     systems: [],
     builds: Object.fromEntries(boards.map((board) => [board, lastRelease.commit])),
-    package: { version: lastRelease.release, trialSeconds: 40 },
+    package: { version: lastRelease.release, trialSeconds: 32 },
     runOptions: { b5: ["--metered"] },
     say: () => {},
   });
@@ -150,18 +158,51 @@ afterAll(async () => {
   await removeLab(name);
 });
 
-it("every board takes the new release", async () => {
-  expect(await listVersions()).toEqual(boards.map(() => lastRelease.release));
-  mkdirSync(join(user.folder, "release"));
-  const program = join(user.folder, `release/bramble-linux-${process.arch}`);
-  writeProgram(program, nextVersion);
-  appendFileSync(program, "# so that the file travels in many pieces\n".repeat(100_000));
-  await bramble(ownBuild, `release sign release --key .kube/bramble.key --as ${nextVersion}`);
+/** Signs a release of this checkout, and returns its folder. `beforeRun` is a line of shell. */
+async function makeRelease(version: string, beforeRun?: string): Promise<string> {
+  mkdirSync(join(user.folder, version));
+  const program = join(user.folder, version, `bramble-linux-${process.arch}`);
+  writeProgram(program, version, beforeRun);
+  appendFileSync(program, `# so that ${version} travels in many pieces\n`.repeat(100_000));
+  await bramble(ownBuild, `release sign ${version} --key .kube/bramble.key --as ${version}`);
+  return version;
+}
 
+const hasFormat = (board: string) => existsSync(join(boardPaths(name, board).bramble, formatFile));
+
+it("a board goes back from a program that crashes during its trial, which has migrated nothing", async () => {
+  expect(await listVersions()).toEqual(boards.map(() => lastRelease.release));
   await bramble(ownBuild, "snapshot save before-upgrade.snapshot");
-  expect(await bramble(ownBuild, "upgrade --to release")).toContain(`5 of 5 boards run ${nextVersion}`);
-  expect(await listVersions()).toEqual(boards.map(() => nextVersion));
+  const crashing = await makeRelease("97.0.0", "( (sleep 20; kill -KILL $$) & )");
+  await expect(bramble(ownBuild, `upgrade --to ${crashing}`)).rejects.toThrow(
+    "97.0.0 was undone, and 0.9.0 runs again",
+  );
+  await eventually(async () => expect(await listVersions()).toEqual(boards.map(() => lastRelease.release)));
+  expect(boards.filter(hasFormat)).toEqual([]);
 }, 900_000);
+
+it("the boards that are there take the new release, and then migrate their data", async () => {
+  await lab.unplug("b5");
+  await lab.kubectl(["wait", "node/b5", "--for=condition=Ready=Unknown", "--timeout=300s"]);
+  const release = await makeRelease(nextVersion);
+  expect(await bramble(ownBuild, `upgrade --to ${release}`)).toContain(`4 of 5 boards run ${nextVersion}`);
+  await eventually(() => expect(boards.filter(hasFormat)).toEqual([...voters, "b4"]));
+  await eventually(() => expect(voters.map(readLog).join()).toContain("the fleet's state has the current format"));
+}, 900_000);
+
+it("a board that returns two releases later keeps its pods, and is upgraded", async () => {
+  const release = await makeRelease(laterVersion, `export BRAMBLE_BUILD_PREVIOUS=${nextVersion}`);
+  expect(await bramble(ownBuild, `upgrade --to ${release}`)).toContain(`4 of 5 boards run ${laterVersion}`);
+  await bramble(ownBuild, "upgrade pause");
+  await lab.plug("b5");
+  const slowly = { timeout: 240_000, interval: 3_000 };
+  const status = () => bramble(ownBuild, "status").catch(String);
+  await expect.poll(status, slowly).toContain("its release 0.9.0 is too old for the fleet");
+  expect(await containersOn(lab, "b5")).toEqual(before.containers.at(-1));
+  await bramble(ownBuild, "upgrade resume --no-wait");
+  await expect.poll(() => bramble(ownBuild, "upgrade status"), slowly).toContain(`5 of 5 boards run ${laterVersion}`);
+  expect(await listVersions()).toEqual(boards.map(() => laterVersion));
+}, 1_200_000);
 
 it("the whole backlog arrives in order when the destination returns", async () => {
   const latest = backlog.length + 1;
@@ -203,7 +244,6 @@ it("the new command applies the same Compose file without a rollout", async () =
 });
 
 it("no board has logged an error, or a message that it could not read", () => {
-  const readLog = (board: string) => readFileSync(join(boardPaths(name, board).logs, "bramble.log"), "utf8");
   const lines = boards.flatMap((board) => readLog(board).split("\n"));
   expect(lines.filter((line) => /"level":"error"|invalid (message|object)|report refused/.test(line))).toEqual([]);
 });

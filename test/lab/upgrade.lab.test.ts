@@ -122,11 +122,11 @@ it("upgrades the boards that are there, the leader last, and restarts no contain
   expect(await containers(boards)).toEqual(running);
 });
 
-it("a board that was away catches up, and then the fleet lets go of the release", async () => {
+it("a board that was away catches up, and the fleet keeps the release for later ones", async () => {
   await lab.plug("b5");
   // The status names the board's step and what it waits for, so a failure shows where it stood.
   await expect.poll(() => bramble("upgrade status"), { timeout: 90_000 }).toContain("5 of 5 boards run");
-  await expect.poll(() => lab.kubectl(["get", "loadedimages", "-o", "name"])).toBe("");
+  expect(await lab.kubectl(["get", "loadedimages", "-o", "name"])).toContain("release");
 });
 
 it("goes back without a download", async () => {

@@ -1,10 +1,11 @@
 /** Creates the board's Node object from the board's own facts. Pure. */
-import { ownFeatures } from "#api/declared-features.ts";
+
 import type { NodeCondition, NodeStatus } from "#api/kinds/node-status.ts";
 import { formatTime } from "#api/meta/time.ts";
 import { healthConditions } from "#api/rules/board-health.ts";
 import { resolveThreshold, type UpkeepSettings } from "#api/rules/node-pressure/upkeep-settings.ts";
 import type { HealthRow } from "#lib/parts/fault.ts";
+import { declaredFeatures } from "#previous-release/contract/declared-features.ts";
 import { addressCount } from "../pod/address-book.ts";
 import type { BoardFacts } from "../ports/machine.ts";
 
@@ -85,7 +86,7 @@ export function buildNode(state: BoardState, previous: readonly NodeCondition[],
         operatingSystem: "linux",
         architecture: facts.arch,
       },
-      declaredFeatures: [...ownFeatures],
+      declaredFeatures: [...declaredFeatures],
     },
   };
 }

@@ -19,8 +19,6 @@ const describing =
 /** The program's text without comments, as far as it acts upon objects. */
 const acting = readdirSync(source, { recursive: true, encoding: "utf8" })
   .filter((file) => file.endsWith(".ts") && !file.endsWith(".test.ts") && !describing.test(file))
-  // It names fields only to keep them from older voters.
-  .filter((file) => file !== "apiserver/admission/release-features.ts")
   .map((file) => readFileSync(join(source, file), "utf8").replace(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, ""))
   .join("\n");
 const words = new Set(acting.match(/\w+/g));

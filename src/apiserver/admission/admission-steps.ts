@@ -15,7 +15,6 @@ import { protectFleetAnnotations } from "./fleet-annotations.ts";
 import { protectFleetReports } from "./fleet-reports.ts";
 import { enforceLimitRanges, limitDefaults } from "./limit-ranger.ts";
 import { addNamespaceFinalizer, protectNamespaces } from "./namespace-lifecycle.ts";
-import { checkOlderReleases } from "./older-releases.ts";
 import { checkPodSecurity } from "./pod-security.ts";
 import { checkOneDefault, setPriority } from "./priority-class.ts";
 import { applyRuntimeClass } from "./runtime-class.ts";
@@ -35,7 +34,6 @@ export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext[
       ...added.flatMap(({ beforeDefaults = [] }) => beforeDefaults),
       warnOfMissingNames,
       warnOfEndingObject,
-      checkOlderReleases(plugins.flatMap(({ features = [] }) => features)),
       setRequester,
       addNamespaceFinalizer,
       defaultStorageClass,

@@ -1,8 +1,10 @@
 /**
  * Objects as the store keeps them. The first line is JSON in the stored version, without `resourceVersion`, which is
- * the revision of the key's last change. The second line has the position of `metadata` in the first, and the field
- * managers in short form. `objectText` makes a client's JSON from the two lines without parsing them.
+ * the revision of the key's last change. The second line has the position of `metadata` in the first, a dot and the
+ * number of the format, and the field managers in short form. `objectText` makes a client's JSON from the two lines
+ * without parsing them.
  */
+
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import type { AnyResource } from "#api/resource.ts";
 import { kubernetesKinds } from "#api/resources.ts";
@@ -13,17 +15,19 @@ import {
   textOfEntry,
 } from "#api-machinery/managed-fields/fields-entry.ts";
 import { memoizeByText } from "#lib/memoize-by-text.ts";
+import { currentFormat, unnamedFormat } from "#migrations/contract/format.ts";
+import { migrateObject } from "#migrations/migrate-object.ts";
 import type { Revision } from "#store/types.ts";
 
-/** Decodes a stored object without validating it, because its schema was checked when it was written. */
+/** Decodes a stored object in today's form. It is not validated, because its schema was checked when it was written. */
 export function decodeObject(value: string, revision: Revision): ApiObject {
-  const { text, managers } = splitStoredLines(value);
+  const { text, format, managers } = splitStoredLines(value);
   const object = JSON.parse(text) as ApiObject;
   const { metadata } = object;
   metadata.resourceVersion = String(revision);
   if (managers !== undefined) metadata.managedFields = [...readManagers(managers, value).entries];
   else if (metadata.managedFields !== undefined) metadata.managedFields = unpackManagers(metadata.managedFields);
-  return object;
+  return format < currentFormat ? migrateObject(object, format) : object;
 }
 
 /** Encodes an object for the store, first converting Kubernetes' own kinds to their stored API version. */
@@ -34,13 +38,14 @@ export function encodeObject(object: ApiObject): string {
   const head = `{"kind":${JSON.stringify(kind)},"apiVersion":${JSON.stringify(apiVersion)},"metadata":${JSON.stringify(lasting)}`;
   const tail = JSON.stringify(rest);
   const managers = managedFields === undefined ? "" : JSON.stringify(packManagers(managedFields));
-  return `${head}${tail === "{}" ? "}" : `,${tail.slice(1)}`}\n${head.length - 1}${managers}`;
+  return `${head}${tail === "{}" ? "}" : `,${tail.slice(1)}`}\n${head.length - 1}.${currentFormat}${managers}`;
 }
 
 /** The parts of a stored value. Splitting at the line break is safe, because JSON escapes all others. */
 export interface StoredLines {
   readonly text: string;
-  /** The index of the brace that closes `metadata`; absent in the old one-line format. */
+  readonly format: number;
+  /** The index of the brace that closes `metadata`; absent if the value has only one line. */
   readonly metadataEnd?: number;
   /** The field managers, in the short form of `packManagers`. */
   readonly managers?: string;
@@ -48,17 +53,22 @@ export interface StoredLines {
 
 export function splitStoredLines(value: string): StoredLines {
   const line = value.lastIndexOf("\n");
-  if (line < 0) return { text: value };
+  if (line < 0) return { text: value, format: unnamedFormat };
   const text = value.slice(0, line);
   const managersAt = value.indexOf("[", line);
-  if (managersAt < 0) return { text, metadataEnd: Number(value.slice(line + 1)) };
-  return { text, metadataEnd: Number(value.slice(line + 1, managersAt)), managers: value.slice(managersAt) };
+  const numbers = value.slice(line + 1, managersAt < 0 ? undefined : managersAt);
+  const dot = numbers.indexOf(".");
+  const format = dot < 0 ? unnamedFormat : Number(numbers.slice(dot + 1));
+  const metadataEnd = Number.parseInt(numbers, 10);
+  return managersAt < 0
+    ? { text, format, metadataEnd }
+    : { text, format, metadataEnd, managers: value.slice(managersAt) };
 }
 
 /** Builds the JSON that clients see from a stored value, without parsing it where possible. */
 export function objectText(value: string, revision: Revision): string {
-  const { text, metadataEnd, managers } = splitStoredLines(value);
-  if (metadataEnd === undefined) return JSON.stringify(decodeObject(value, revision));
+  const { text, format, metadataEnd, managers } = splitStoredLines(value);
+  if (metadataEnd === undefined || format < currentFormat) return JSON.stringify(decodeObject(value, revision));
   const fields = managers === undefined ? "" : `,"managedFields":${readManagers(managers, value).text}`;
   return `${text.slice(0, metadataEnd)},"resourceVersion":"${revision}"${fields}${text.slice(metadataEnd)}`;
 }

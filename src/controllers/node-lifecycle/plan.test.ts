@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { Node } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { findCondition } from "#api/meta/condition.ts";
+import { isOutdated } from "#api/rules/outdated-board.ts";
 import { makeNode, makePod, readyConditions } from "#test/support/client/objects.ts";
 import { type BoardState, canRunPods, type PodsOfLostBoard, planNodeLifecycle } from "./plan.ts";
 
@@ -168,3 +169,24 @@ describe("planNodeLifecycle", () => {
     );
   });
 });
+
+it.each(["True", "False"] as const)(
+  "a board that is too old is unknown, and is Ready=%s again if it no longer is",
+  (status) => {
+    const tooOld = { stayBound: false, outdated: "upgrade it" };
+    const node = makeNode("b1");
+    let world: World = {
+      node: { ...node, status: { ...node.status, conditions: [{ type: "Ready", status }] } },
+      pods: [],
+    };
+    const readyAfter = (state: BoardState, kept: PodsOfLostBoard) => {
+      ({ world } = apply(world, state, kept));
+      expect(apply(world, state, kept).writes).toBe(0);
+      return { ...findCondition(world.node.status.conditions, "Ready"), isOutdated: isOutdated(world.node) };
+    };
+    expect(readyAfter("present", tooOld)).toMatchObject({ status: "Unknown", message: "upgrade it", isOutdated: true });
+    expect(readyAfter("lost", tooOld)).toMatchObject({ status: "Unknown", isOutdated: false });
+    expect(readyAfter("present", tooOld)).toMatchObject({ status: "Unknown", isOutdated: true });
+    expect(readyAfter("present", {})).toMatchObject({ status, isOutdated: false });
+  },
+);

@@ -1,6 +1,7 @@
 /**
  * Computes the changes of a Node and its pods when a board is lost or returns. An unchanged board gives an empty plan.
  */
+
 import type { Node } from "#api/kinds/node.ts";
 import type { NodeCondition } from "#api/kinds/node-status.ts";
 import type { Pod } from "#api/kinds/pod.ts";
@@ -8,6 +9,7 @@ import { withPodCondition } from "#api/kinds/pod-conditions.ts";
 import type { PodCondition } from "#api/kinds/pod-status.ts";
 import type { Taint } from "#api/kinds/taint.ts";
 import { findCondition, isConditionTrue, withCondition } from "#api/meta/condition.ts";
+import { isOutdated, outdatedReasons } from "#api/rules/outdated-board.ts";
 import {
   boardUnreachable,
   diskPressureTaint,
@@ -53,6 +55,8 @@ export interface PodsOfLostBoard {
 interface RestOfFleet {
   /** Whether any board can run pods. If none can, a broken network adds no taint, as pods have nowhere else to go. */
   readonly hasUsableBoard?: boolean;
+  /** Says what to do, if the board's release is too old for the fleet. */
+  readonly outdated?: string | undefined;
 }
 
 /** Whether the board has a working network and takes ordinary pods. */
@@ -70,9 +74,10 @@ export function planNodeLifecycle(
   pods: readonly Pod[],
   state: BoardState,
   now: string,
-  { stayBound = false, stayReady = false, hasUsableBoard = true }: PodsOfLostBoard & RestOfFleet = {},
+  { stayBound = false, stayReady = false, hasUsableBoard = true, outdated }: PodsOfLostBoard & RestOfFleet = {},
 ): NodeLifecyclePlan {
-  const ready = nextReadyCondition(node, state);
+  const ready =
+    state === "present" && outdated !== undefined ? outdatedCondition(node, outdated) : nextReadyCondition(node, state);
   const current = findCondition(node.status.conditions, "Ready");
   if (ready === undefined) return { conditions: undefined, taints: undefined, pods: [], event: undefined };
   const conditions = ready === current ? undefined : withCondition(node.status.conditions, ready, now);
@@ -99,15 +104,27 @@ function nextReadyCondition(node: Node, state: BoardState): NodeCondition | unde
     const message = "the board has never reported";
     return { type: "Ready", status: "Unknown", reason: neverReported, message };
   }
-  if (state === "lost" && current.status !== "Unknown") {
-    const reason = current.status === "True" ? lostWhileReady : lostWhileNotReady;
+  if (state === "lost" && (current.status !== "Unknown" || isOutdated(node))) {
+    const reason = wasReady(current) ? lostWhileReady : lostWhileNotReady;
     return { ...current, status: "Unknown", reason, message: "the board is not connected to any voter" };
   }
   if (state !== "present" || current.status !== "Unknown") return current;
   // Restore the status here: the board sees no change itself, so it sends no new report.
   const back = { ...current, reason: "BoardReachable", message: "the board is connected again" };
-  if (current.reason === lostWhileReady) return { ...back, status: "True" };
-  return current.reason === lostWhileNotReady ? { ...back, status: "False" } : current;
+  if (wasReady(current)) return { ...back, status: "True" };
+  return current.reason === lostWhileNotReady || isOutdated(node) ? { ...back, status: "False" } : current;
+}
+
+function outdatedCondition(node: Node, message: string): NodeCondition {
+  const current = findCondition(node.status.conditions, "Ready");
+  const reason = current !== undefined && wasReady(current) ? outdatedReasons.ready : outdatedReasons.notReady;
+  const next: NodeCondition = { ...current, type: "Ready", status: "Unknown", reason, message };
+  return current !== undefined && sameJson(next, current) ? current : next;
+}
+
+/** Whether the board was Ready by its last report. */
+function wasReady({ status, reason }: NodeCondition): boolean {
+  return status === "True" || reason === lostWhileReady || reason === outdatedReasons.ready;
 }
 
 function nextTaints(node: Node, ready: NodeCondition["status"], isHeld: boolean, now: string): Taint[] {

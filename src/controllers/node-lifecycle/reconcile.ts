@@ -34,7 +34,7 @@ const siteRecheckMs = 5_000;
 export function nodeLifecycleController(
   context: ControllerContext,
   presence: PresenceSource,
-  { mayRestartSlowly = () => false, isSiteAway }: ControllerHooks = {},
+  { mayRestartSlowly = () => false, isSiteAway, explainOutdated }: ControllerHooks = {},
 ): Controller {
   const { client, informers, clock } = context;
   const nodes = informers.for(nodeResource);
@@ -56,7 +56,12 @@ export function nodeLifecycleController(
     const isSlow = mayRestartSlowly(node);
     const restartMs = state === "lost" && !presence.isSilent(name) ? losses.restartMs(name, nowMs, isSlow) : 0;
     const stayBound = (isMostAway && isSiteAway?.(name) !== true) || holdMs > 0 || (isSlow && restartMs > 0);
-    const kept = { stayBound, stayReady: restartMs > 0, hasUsableBoard: usable.size > 0 };
+    const kept = {
+      stayBound,
+      stayReady: restartMs > 0,
+      hasUsableBoard: usable.size > 0,
+      outdated: explainOutdated?.(node),
+    };
     const plan = planNodeLifecycle(node, podsByNode.get(name), state, formatTime(clock.now()), kept);
     // Write the pods before the taints, because Service endpoints depend on the pods' readiness.
     const known = await writeConditions(node, plan, signal);

@@ -11,6 +11,7 @@ import { boardRecordKey, recordOf } from "#apiserver/joining/board-record.ts";
 import type { SnapshotHeader } from "#apiserver/operations/snapshot-file.ts";
 import type { RestoredFleet, RestoreOptions } from "#cli/cli-actions.ts";
 import { UsageError } from "#lib/errors.ts";
+import { formatKey, requireReadableFormat } from "#migrations/contract/format.ts";
 import { FileDisk } from "#platform/disk/file-disk.ts";
 import { readKubeconfig } from "#platform/host/clients/read-kubeconfig.ts";
 import { FleetDirectory, type FleetFiles } from "#platform/host/fleet-directory.ts";
@@ -19,7 +20,9 @@ import { systemClock } from "#platform/host/system-clock.ts";
 import { LevelStateBackend } from "#platform/level/level-state-backend.ts";
 import { bootstrapFromSnapshot } from "#replication/bootstrap-from-snapshot.ts";
 import type { VoterId } from "#replication/ports.ts";
+import { decodeSnapshot } from "#store/snapshot-codec.ts";
 import type { Mutation, StoreReader } from "#store/types.ts";
+import { overlayValue } from "#store/version.ts";
 import { findApiServersOnLan } from "../board/lan-discovery.ts";
 import { recordRestore, snapshotAmendments } from "../lists/snapshot-amendments.ts";
 import { fleetKeyKey } from "../voter/fleet-key.ts";
@@ -37,7 +40,7 @@ interface NewVoter {
   readonly restoredBackup: string | undefined;
 }
 
-/** Restores the fleet. Throws `UsageError`, and creates nothing, if the file is damaged or the fleet is still running. */
+/** Restores the fleet. Throws `UsageError`, and creates nothing, if the file is damaged or too new, or if the fleet still runs. */
 export async function restoreFleet(
   options: RestoreOptions,
   progress: (line: string) => void,
@@ -47,6 +50,8 @@ export async function restoreFleet(
   const directory = new FleetDirectory(dataDir);
   await directory.requireEmptyForRestore();
   const { header, state } = await readSnapshot(path);
+  const record = decodeSnapshot(state).versions.findLast(({ key }) => key === formatKey);
+  requireReadableFormat(record && overlayValue(record), title);
   const encryptionKeys = await readKeys(path);
   const keys = encryptionKeys === undefined ? [] : parseKeyring(encryptionKeys);
   progress(`${title} is valid: the fleet ${header.fleet} at revision ${header.revision}, saved ${header.time}`);

@@ -11,7 +11,6 @@ import { devicesApiPlugin } from "#capabilities/devices/leader/api-plugin.ts";
 import { chartSettingsApiPlugin } from "#capabilities/history/leader/charts/check-settings.ts";
 import { imagesApiPlugin } from "#capabilities/images/leader/api-plugin.ts";
 import { ingressApiPlugin } from "#capabilities/ingress/leader/api-plugin.ts";
-import { monitoringApiPlugin } from "#capabilities/monitoring/leader/api-plugin.ts";
 import { namesApiPlugin } from "#capabilities/names/leader/api-plugin.ts";
 import { remoteAccessApiPlugin } from "#capabilities/remote-access/leader/api-plugin.ts";
 import { variantBaseName } from "#capabilities/rollouts/contract/values/variant.ts";
@@ -22,9 +21,10 @@ import { sourcesApiPlugin } from "#capabilities/sources/leader/api-plugin.ts";
 import { updatesApiPlugin } from "#capabilities/updates/leader/api-plugin.ts";
 import { upgradesApiPlugin } from "#capabilities/upgrades/leader/api-plugin.ts";
 import { volumesApiPlugin } from "#capabilities/volumes/leader/api-plugin.ts";
+import { waitingFeaturesPlugin } from "#previous-release/waiting-features.ts";
 
 export const apiPlugins: readonly ApiPlugin[] = [
-  monitoringApiPlugin,
+  waitingFeaturesPlugin,
   sourcesApiPlugin,
   awayApiPlugin,
   namesApiPlugin,

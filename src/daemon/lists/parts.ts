@@ -25,6 +25,7 @@ import { claimsPart } from "#capabilities/volumes/linux/claims-part.ts";
 import { copiesPart } from "#capabilities/volumes/linux/copies-part.ts";
 import { formerFoldersPart } from "#capabilities/volumes/linux/former-folders-part.ts";
 import { volumesPart } from "#capabilities/volumes/linux/volumes-part.ts";
+import { migrationPart } from "#migrations/migration-part.ts";
 import type { BoardPart } from "#platform/board/board-part.ts";
 import { boardCertificatesPart } from "../board/parts/certificates.ts";
 import { boardClockPart } from "../board/parts/clock.ts";
@@ -90,5 +91,6 @@ export const laterParts: readonly BoardPart[] = [
   rangesPart,
   connectionTablePart,
   upgradePart,
+  migrationPart,
   boardSettingsPart,
 ];

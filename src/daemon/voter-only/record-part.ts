@@ -1,11 +1,12 @@
 /** Maintains the fleet's record of a voter-only machine: its version, its features and its health table. */
-import { ownFeatures } from "#api/declared-features.ts";
+
 import { configMapResource } from "#api/kinds/config-map.ts";
 import { parseVoterOnlyRecord, voterOnlyRecord, voterOnlyRecordName } from "#api/rules/voter-only.ts";
 import type { HealthTable } from "#lib/parts/health-table.ts";
 import type { Part } from "#lib/parts/part-loop.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { bramble } from "#platform/host/release.ts";
+import { declaredFeatures } from "#previous-release/contract/declared-features.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 
 /** How often the record is checked, since a user may delete it. An unchanged record is not rewritten. */
@@ -32,7 +33,7 @@ export function recordPart(
         node,
         voterId,
         version: bramble.version,
-        features: ownFeatures,
+        features: declaredFeatures,
         health: health.rows,
       });
       const stored = await client.find(configMapResource, voterOnlyRecordName(node), signal);

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { UsageError } from "#lib/errors.ts";
 import { HealthTable } from "#lib/parts/health-table.ts";
 import { resetKeepingData } from "#lib/reset-advice.ts";
+import { diskMigration } from "#migrations/migration-part.ts";
 import type { Board } from "#platform/board/board.ts";
 import { combineParts, type RunningPart, startLoop } from "#platform/board/board-part.ts";
 import type { BoardIdentity } from "#platform/host/board-identity.ts";
@@ -55,5 +56,6 @@ function startParts(board: Board, membership: VoterMembership): RunningPart {
   const doubts = new CertificateDoubts({ clock: board.time, isCutOff: () => false });
   const certificates = startLoop(certificatesPart({ board, membership, voters }, doubts), context);
   membership.onRevocation = () => certificates.wake();
-  return combineParts(health, record, certificates, startClock(context, membership), startHardware(context));
+  const migration = startLoop(diskMigration(board.directory), context);
+  return combineParts(health, record, certificates, migration, startClock(context, membership), startHardware(context));
 }

@@ -19,6 +19,8 @@ import { hostOf } from "#lib/endpoint.ts";
 import { messageOf } from "#lib/errors.ts";
 import type { MetricRegistry } from "#lib/metrics.ts";
 import { collectInSlices } from "#lib/pacer.ts";
+import { migrationController } from "#migrations/migrate-state.ts";
+import { isOnTrial } from "#migrations/migration-part.ts";
 import type { Board } from "#platform/board/board.ts";
 import type { Leader } from "#platform/board/leader.ts";
 import { boardTimeZones } from "#platform/host/board-time-zones.ts";
@@ -125,6 +127,7 @@ async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSi
     ...(await collectInSlices(leader.clock, makeControllers(leader, extensions, scheduler.createBound))),
     ...api.boardJobs.leader(leader, signal).controllers,
     certificateSignerController(leader, clientSigner(store, caPem, leader.clock)),
+    migrationController({ ...leader, store }, isOnTrial),
     scheduler,
   ];
   await runControllers(leader, controllers, signal);

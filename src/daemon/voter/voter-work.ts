@@ -12,6 +12,7 @@ import { SharedInformers } from "#client/shared-informers.ts";
 import { messageOf } from "#lib/errors.ts";
 import type { MetricRegistry } from "#lib/metrics.ts";
 import type { Board } from "#platform/board/board.ts";
+import { bramble } from "#platform/host/release.ts";
 import type { TelemetryBroker } from "#platform/mqtt/telemetry/telemetry-broker.ts";
 import { type ChartsReader, openCharts } from "../lists/charts.ts";
 import { sliceExtensions } from "../lists/slices.ts";
@@ -87,6 +88,7 @@ export function startVoterWork(
       presence: channel,
       notes: voterNoteCarrier(id, transport, store),
       extensions: [...(board.confinement?.sliceExtensions ?? sliceExtensions), api.boardJobs.slices],
+      previousVersion: bramble.previousVersion,
       trustedNowMs: () => time.trustedNowMs,
       onTimeChange: (listener) => time.onChange(listener),
       voters: () =>

@@ -18,7 +18,7 @@ const memberSchema = z.object({
 }) satisfies z.ZodType<Member>;
 
 const identitySchema = z.object({
-  formatVersion: z.literal(1),
+  formatVersion: z.literal(1, "a newer release has written this file, so install that release"),
   fleet: z.string().regex(nodeNamePattern),
   node: z.string().regex(nodeNamePattern),
   /** Absent if the board is not a voter. */

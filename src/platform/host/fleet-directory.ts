@@ -8,6 +8,12 @@ import { diskRemedy, withDiskRemedy } from "#lib/disk-faults.ts";
 import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
 import { jsonAs } from "#lib/parse-json.ts";
 import { resetKeepingData } from "#lib/reset-advice.ts";
+import {
+  type FormatRecord,
+  formatFile,
+  parseFormatRecord,
+  requireReadableFormat,
+} from "#migrations/contract/format.ts";
 import { type FirstSignIn, firstSignInSchema } from "#protocol/first-sign-in.ts";
 import { type BoardIdentity, parseIdentity, serializeIdentity } from "./board-identity.ts";
 import { type KnownAddress, knownAddressesFile, readKnownAddresses } from "./known-addresses.ts";
@@ -196,8 +202,20 @@ export class FleetDirectory {
     return readIfThere(this.adminKubeconfigPath);
   }
 
-  /** Undefined if the board belongs to no fleet. Throws `UsageError` if its identity is invalid. */
+  async readFormat(): Promise<FormatRecord> {
+    return parseFormatRecord(await readIfThere(join(this.path, formatFile)));
+  }
+
+  writeFormat(record: string): Promise<void> {
+    return writeDurably(join(this.path, formatFile), record);
+  }
+
+  /**
+   * Undefined if the board belongs to no fleet. Throws `UsageError` if its identity is invalid, or if only a newer release can
+   * read the directory. Every command reads the identity before it changes anything.
+   */
   async findIdentity(): Promise<BoardIdentity | undefined> {
+    requireReadableFormat(await readIfThere(join(this.path, formatFile)), this.path);
     const text = await readIfThere(this.#identityPath);
     return text === undefined ? undefined : parseIdentity(text, this.#identityPath);
   }

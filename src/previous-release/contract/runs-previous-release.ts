@@ -1,6 +1,13 @@
+/** Recognizes the one release that may run beside this one. */
 import type { Node } from "#api/kinds/node.ts";
 
-/** Whether the board still has release 0.9.0. False while it has declared nothing. */
+export const previousRelease = "0.9.0";
+
+/** Builds between two releases share a version, so the declared names decide. False while a machine has declared none. */
+export function isPreviousRelease(declared: readonly string[] | undefined): boolean {
+  return declared?.includes("PerBoardClaims") === false;
+}
+
 export function runsPreviousRelease({ status }: Node): boolean {
-  return status.declaredFeatures?.includes("PerBoardClaims") === false;
+  return isPreviousRelease(status.declaredFeatures);
 }

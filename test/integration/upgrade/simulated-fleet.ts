@@ -1,8 +1,11 @@
 /** Simulated boards under the real planner of upgrades and reboots, with late messages and changing leaders. */
+
 import { expect } from "vitest";
 import type { Node } from "#api/kinds/node.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
+import { isKubeletBefore } from "#api/release-version.ts";
 import type { Resource } from "#api/resource.ts";
+import { outdatedReasons } from "#api/rules/outdated-board.ts";
 import { type RolloutPolicy, rolloutPolicyResource } from "#capabilities/rollouts/contract/rollout-policy.ts";
 import { generateKey, parseSecretKey, type SecretKey, signContent } from "#capabilities/upgrades/board/minisign.ts";
 import { upgradeAnnotation } from "#capabilities/upgrades/contract/board-report.ts";
@@ -60,6 +63,8 @@ export class SimulatedFleet {
   /** `v1`… vote, `p1`… do not. */
   boards: readonly SimulatedBoard[];
   leader = "v1";
+  /** Boards with an older release are outdated. */
+  previousVersion = "1.0.0";
   readonly flaws = new Map<string, Flaw>();
   readonly restarts: Restart[] = [];
   /** Voters without a Node, and whether they answer. */
@@ -223,6 +228,9 @@ export class SimulatedFleet {
       status: {
         ...status,
         ...(!board.isReady && { conditions: [{ type: "Ready", status: "False" }] }),
+        ...(isKubeletBefore(kubeletVersion, this.previousVersion) && {
+          conditions: [{ type: "Ready", status: "Unknown", reason: outdatedReasons.ready }],
+        }),
         nodeInfo: { ...status.nodeInfo, architecture, kubeletVersion, bootID: `boot-${boots}` },
       },
     });

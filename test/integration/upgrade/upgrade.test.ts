@@ -10,7 +10,7 @@ const fetched = ({ boards }: SimulatedFleet) => boards.filter(({ blobs }) => blo
 const troubleOf = ({ upgrades: [upgrade] }: SimulatedFleet) => upgrade && findUpgradeProblem(upgrade);
 
 describe("a good release", () => {
-  it("reaches plain boards, then voters, then the leader after it has handed over; then its files are let go", async () => {
+  it("reaches plain boards, then voters, then the leader after it has handed over; its files stay for later boards", async () => {
     const fleet = new SimulatedFleet(3, 2);
     fleet.upgrade({});
     await fleet.untilPhase("Running");
@@ -19,6 +19,8 @@ describe("a good release", () => {
     expect(order(fleet)).toBe("p1 p2 v2 v3 v1");
     expect(fleet.restarts.filter(({ wasLeader }) => wasLeader)).toEqual([]);
     expect(fleet.status.message).toBe("5 of 5 boards run 1.1.0");
+    expect(releaseImages(fleet.upgrades[0], () => true)).not.toEqual([]);
+    fleet.steer("back");
     expect(releaseImages(fleet.upgrades[0], () => true)).toEqual([]);
   });
 
@@ -72,7 +74,6 @@ describe("a good release", () => {
     skip();
     await fleet.until(() => fleet.status.message === "4 of 4 boards run 1.1.0");
     expect(order(fleet)).toBe("p1 p3 p2 v1");
-    expect(releaseImages(fleet.upgrades[0], () => true)).toEqual([]);
   });
 
   it("takes in a whole fleet by quarters, and its voters last and one at a time", async () => {
@@ -447,10 +448,10 @@ describe("boards check for themselves", () => {
       "p2: it has no such slots",
     ],
     [
-      "a release without upgrades",
+      "a release that cannot fetch through a voter",
       {},
-      (fleet) => Object.assign(fleet.board("p2"), { installed: { running: "0.5.0" } }),
-      "install 0.6.0 or later on it by hand",
+      (fleet) => Object.assign(fleet.board("p2"), { installed: { running: "0.8.0" } }),
+      "p2: its release 0.8.0 cannot fetch this one: run the current release's install.sh on it",
     ],
     ["a voter that is away", {}, (fleet) => Object.assign(fleet.board("v3"), { hasLink: false }), "these are not: v3"],
     ["a policy that does not exist", { policy: "nights" }, () => {}, "there is no RolloutPolicy nights"],

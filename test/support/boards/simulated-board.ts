@@ -41,6 +41,8 @@ export class SimulatedBoard {
   readonly #restarts = new Map<string, number>();
   /** Uids of pods in the order of their start. */
   readonly started: string[] = [];
+  /** What its next session gives as its kubelet's version. */
+  version = "test";
   /** While false, pods run but do not become ready. */
   healthy = true;
   /** The exit code of pods that end as soon as they start; undefined for those that run on. */
@@ -66,11 +68,14 @@ export class SimulatedBoard {
         for (const object of upserts) this.fleet.set(sliceKey(object), object);
       },
     });
+    const readVersion = () => this.version;
     this.#session = new AgentSession({
       link: this.cable,
       slice: this.#holder,
       fleetHeld: () => fleet.stateForHello(),
-      version: "test",
+      get version() {
+        return readVersion();
+      },
       ...environment,
       onSlice: () => this.act(),
     });

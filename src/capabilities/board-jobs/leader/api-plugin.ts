@@ -2,14 +2,12 @@
 
 import type { ApiPlugin } from "#apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule, writeVerbs } from "#apiserver/authorization/bootstrap/rules.ts";
-import { boardJobResource } from "../contract/board-job.ts";
 import { runsSubresource } from "../contract/run-table.ts";
 import { checkJobPod, protectStatus, warnOfUnheardBoards, warnOfUnheardNamespace } from "./admission.ts";
 import { hintAtBoardJobs } from "./cron-job-hint.ts";
 import { refuseUnknownClaims } from "./refuse-unknown-claims.ts";
 
 export const boardJobsApiPlugin: ApiPlugin = {
-  features: [{ name: "BoardJobs", needs: "BoardJobs", kinds: [boardJobResource], onOlderBoards: "they run none" }],
   admission: {
     authorize: [protectStatus],
     validate: [refuseUnknownClaims, checkJobPod, warnOfUnheardBoards, warnOfUnheardNamespace, hintAtBoardJobs],

@@ -22,13 +22,5 @@ const checkConfig = forKind(isBoardSettings, async (_, { subresource }, { metada
 });
 
 export const boardSettingsApiPlugin: ApiPlugin = {
-  features: [
-    {
-      name: "BoardSettings",
-      needs: "BoardSettings",
-      kinds: [boardSettingsResource],
-      onOlderBoards: "they keep their settings",
-    },
-  ],
   admission: { validate: [checkConfig] },
 };

@@ -7,20 +7,11 @@ import type { RequestTarget } from "#apiserver/http/request-target.ts";
 import { nameAfterPrefix } from "#apiserver/streams/plugin-stream.ts";
 import { blobRelaysPath } from "../contract/blob-relay.ts";
 import { uploadsPath } from "../contract/image-upload.ts";
-import { loadedImageResource } from "../contract/loaded-image.ts";
 import { checkImageSettings, type FindBaseName } from "./check-image-settings.ts";
 
 export function imagesApiPlugin(findBaseName: FindBaseName): ApiPlugin {
   return {
     admission: { validate: [checkImageSettings(findBaseName)] },
-    features: [
-      {
-        name: "loaded images",
-        needs: "LoadedImages",
-        onOlderBoards: "they try to pull these images from a registry",
-        kinds: [loadedImageResource],
-      },
-    ],
     clusterRoles: [
       clusterRole("bramble:image-pin-reader", [rule(readVerbs, "bramble.io", "imagepins")], ["view"]),
       clusterRole(

@@ -5,16 +5,13 @@ import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { nextVersionAnnotation } from "#api/pod-references.ts";
-import { isOfKind } from "#api/resource.ts";
 import { changedValuesAnnotation, restartingAnnotation } from "#api/rules/changed-values.ts";
-import { pinnedBoards } from "#api/rules/daemon-set/board-pins.ts";
 import { failureAnnotation, fateAnnotation } from "#api/rules/deployment/names.ts";
 import type { ApiPlugin } from "#apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule } from "#apiserver/authorization/bootstrap/rules.ts";
 import { workedWithAnnotation } from "#controllers/daemon-set/board-pasts.ts";
 import {
   invalidBooleanWarnings,
-  needsRolloutState,
   rollbackWarnings,
   undoneAnnotation,
   valuesDifferAnnotation,
@@ -23,11 +20,9 @@ import {
 import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
 import { unreadablePinsWarnings } from "../contract/pins/describe-pins.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
-import { rolloutPolicyResource } from "../contract/rollout-policy.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { pinStampAnnotation } from "../contract/values/stamped-copies.ts";
-import { restartAnnotation, variantBaseName } from "../contract/values/variant.ts";
-import { stopQuestionFeature, stopQuestionRules } from "./busy/question-rules.ts";
+import { stopQuestionRules } from "./busy/question-rules.ts";
 import { checkPinnedTemplates, completePins } from "./pins/admission.ts";
 import { recordTemplateAuthor } from "./record-author.ts";
 import { hasValuesOfOtherBoards } from "./values/board-access.ts";
@@ -67,28 +62,6 @@ export const rolloutsApiPlugin: ApiPlugin = {
     undoneAnnotation,
     valuesDifferAnnotation,
     workedWithAnnotation,
-  ],
-  features: [
-    {
-      name: "safe rollouts",
-      needs: "SafeRollouts",
-      onOlderBoards: "they neither download images in advance nor roll back by themselves",
-      kinds: [rolloutPolicyResource],
-      isUsedBy: needsRolloutState,
-    },
-    {
-      name: "RolloutPolicies with maxUnavailable",
-      needs: "PolicyPace",
-      isUsedBy: (object) => isOfKind(rolloutPolicyResource, object) && object.spec.maxUnavailable !== undefined,
-    },
-    stopQuestionFeature,
-    { name: "pins", needs: "BoardPins", isUsedBy: (object) => pinnedBoards.read(object).state !== "absent" },
-    { name: "variants", needs: "Variants", isUsedBy: (object) => variantBaseName(object) !== undefined },
-    {
-      name: "restarts on a change of values",
-      needs: "RestartsOnChange",
-      isUsedBy: ({ metadata }) => metadata.annotations?.[restartAnnotation] !== undefined,
-    },
   ],
   clusterRoles: [
     clusterRole("bramble:rollout-reader", [rule(readVerbs, "bramble.io", "rolloutpolicies rolloutstates")], ["view"]),

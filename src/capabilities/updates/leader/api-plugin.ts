@@ -54,9 +54,6 @@ export const updatesApiPlugin: ApiPlugin = {
     warnings: (object) => [readOwnSettings(object)?.problem ?? []].flat(),
   })),
   admission: { afterDefaults: [keepTakenUpdates] },
-  features: [
-    { name: "image updates", needs: "ImageUpdates", isUsedBy: (object) => readOwnSettings(object) !== undefined },
-  ],
   clusterRoles: [
     clusterRole("bramble:image-update-reader", [rule(readVerbs, "bramble.io", "imageupdates")], ["view"]),
     // A patch can only ask for a look, or for an update that is offered. The results are in the status, which only the leader writes.

@@ -2,6 +2,8 @@
 
 import { type Node, nodeResource } from "#api/kinds/node.ts";
 import { parseOrRefuse } from "#api/parse-object.ts";
+import { compareVersions, isKubeletBefore } from "#api/release-version.ts";
+import { voterLabel } from "#api/rules/voter-roles.ts";
 import { chooseReceiver } from "#capabilities/images/contract/plan-upload.ts";
 import { hasBoardChoice, type OverrideFlags, requireBoards, selectBoards } from "#cli/board-choice.ts";
 import type { AdministratorFiles } from "#cli/cli-actions.ts";
@@ -9,7 +11,9 @@ import { ProgressBar } from "#cli/progress-bar.ts";
 import { byteText } from "#lib/byte-text.ts";
 import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
+import { previousRelease } from "#previous-release/contract/runs-previous-release.ts";
 import { upgradeReportOf } from "../contract/board-report.ts";
+import { formatNames } from "../contract/fleet-state.ts";
 import { checkName, findReleaseFile, type UpgradeTarget, upgradeName } from "../contract/orders.ts";
 import type { ReleaseFile, ReleaseList } from "../contract/release-list.ts";
 import { releaseTrustResource, trustedKeysOf } from "../contract/release-trust.ts";
@@ -44,12 +48,12 @@ export async function startUpgrade(session: FleetSession, release: OpenedRelease
   requireNotExpired(list, io.nowMs());
   const { version } = list;
   const target = chooseUpgradeTarget(list, flags);
+  if (target === "program") checkOldMachines(nodes, version, skip ?? [], session);
   const spec = { version, target, list: release.list, signature: release.signature, policy, skip };
   const { phase, message = "", boards = [] } = (await runBoardChecks(session, spec)).status;
   io.out(`Release ${version}, for the boards' ${target}:\n\n${formatBoardTable(boards, "PLAN", describeBoardPlan)}\n`);
   if (phase === "Refused")
     throw new UsageError(`the upgrade is refused, and nothing has changed: ${toOneLine(message)}`);
-  warnOfMixedVersions(boards, version, session);
   const files = neededFiles(list, target, boards, nodes);
   if (files.length === 0) {
     if (!boards.some(({ state }) => state === "Done"))
@@ -142,17 +146,29 @@ async function runBoardChecks(session: FleetSession, spec: object): Promise<Upgr
   const checked = await session.follow(upgradeResource, check, (now) => hasSettled(now) || io.nowMs() > deadlineMs);
   await session.client.remove(upgradeResource, check);
   if (hasSettled(checked)) return checked;
-  throw new UsageError(
-    "the leader has not checked the release: see `bramble voters list`, and whether it runs an older release",
-  );
+  throw new UsageError("the leader has not checked the release: see `bramble voters list`");
 }
 
-function warnOfMixedVersions(boards: readonly UpgradeBoard[], version: string, { io }: FleetSession): void {
-  const others = new Set(boards.flatMap(({ from = version }) => (from === version ? [] : [from])));
-  if (others.size < 2) return;
-  io.err(
-    `Warning: the boards run ${toOneLine([...others].join(" and "))}, and only neighbouring releases are tested together.\n`,
-  );
+/** Throws `UsageError` if a voter cannot run beside the release. Warns of skipped boards that will be too old for the fleet. */
+function checkOldMachines(
+  nodes: readonly Node[],
+  version: string,
+  skip: readonly string[],
+  { io }: FleetSession,
+): void {
+  if (compareVersions(version, previousRelease) <= 0) return;
+  const old = nodes.filter(({ status }) => isKubeletBefore(status.nodeInfo.kubeletVersion, previousRelease));
+  const names = (some: readonly Node[]) => formatNames(some.map(({ metadata }) => metadata.name));
+  const voters = old.filter(({ metadata }) => metadata.labels?.[voterLabel] !== undefined);
+  if (voters.length > 0)
+    throw new UsageError(
+      `release ${version} runs only beside ${previousRelease}, and these voters are older: ${names(voters)}. Upgrade the fleet to ${previousRelease} first, with the command of that release`,
+    );
+  const skipped = old.filter(({ metadata }) => skip.includes(metadata.name));
+  if (skipped.length > 0)
+    io.err(
+      `Warning: after the upgrade, these skipped boards count as offline until they are upgraded: ${names(skipped)}\n`,
+    );
 }
 
 function describeBoardPlan({ state }: UpgradeBoard): string {

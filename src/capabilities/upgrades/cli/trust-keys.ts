@@ -4,7 +4,7 @@ import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
 import { UsageError } from "#lib/errors.ts";
 import { poll } from "#lib/poll.ts";
-import { upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
+import { upgradeReportOf } from "../contract/board-report.ts";
 import { areSameKeys, keysMax } from "../contract/key-list.ts";
 import { upgradeName } from "../contract/orders.ts";
 import { nextKeyList, releaseTrustResource, trustedKeysOf, withKeyChange } from "../contract/release-trust.ts";
@@ -84,11 +84,11 @@ async function waitForBoardsToStoreKeys({ client, io }: FleetSession, keys: read
   await poll(io, { everyMs: askEveryMs, timeoutMs: waitMsMax }, async (isLate) => {
     const { items } = await client.list(nodeResource);
     const lacking = items.filter((node) => !areSameKeys(upgradeReportOf(node).keys ?? [], keys));
-    const awaited = lacking.filter((node) => isNodeReady(node) && whyOrdersUnsupported(node) === undefined);
+    const awaited = lacking.filter(isNodeReady);
     if (awaited.length > 0 && !isLate()) return false;
     io.out(`${items.length - lacking.length} of ${items.length} boards have stored that change of keys.\n`);
     for (const node of lacking.filter((each) => !awaited.includes(each)))
-      io.err(`${node.metadata.name}: ${whyOrdersUnsupported(node) ?? "it follows when it is back"}\n`);
+      io.err(`${node.metadata.name}: it follows when it is back\n`);
     if (awaited.length === 0) return true;
     throw new UsageError(
       `${names(awaited)} did not accept the keys: a board that already trusts other keys needs a change signed by one of them, or \`bramble upgrade trust --local\` on the board`,

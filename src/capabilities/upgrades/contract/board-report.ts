@@ -1,7 +1,6 @@
 /** A board's report on upgrades, keys and reboots: an annotation of its Node. */
 
 import { z } from "zod";
-import { firstReleases, lacksFeature, programOf } from "#api/declared-features.ts";
 import type { Node } from "#api/kinds/node.ts";
 import { defineBoardReport } from "#api/meta/json-annotation.ts";
 import { memoize } from "#lib/memoize.ts";
@@ -65,10 +64,4 @@ export const upgradeReportOf = memoize((node: Node): UpgradeReport => upgradeRep
 /** Whether the board may have restarted with a new version. It may restart before its state `trying` is saved. */
 export function mayBeOnTrial(node: Node): boolean {
   return upgradeReportOf(node).answers?.some(({ state }) => state === "staged" || state === "trying") ?? false;
-}
-
-/** Explains why the board cannot carry out orders; undefined if it can. */
-export function whyOrdersUnsupported(node: Node): string | undefined {
-  if (!lacksFeature(node, "Upgrades")) return undefined;
-  return `it runs ${programOf(node).version}, which can neither upgrade nor reboot itself: install ${firstReleases.Upgrades} or later on it by hand, once`;
 }

@@ -12,14 +12,6 @@ interface Steered {
   };
 }
 
-/** The message of a board that `spec.skip` names. */
-export const skippedOnRequest = "it is skipped on request";
-
-/** Whether a board is skipped only because `spec.skip` has named it. It joins the upgrade when that ends. */
-export function isSkippedOnRequest(board: { readonly state: string; readonly message?: string | undefined }): boolean {
-  return board.state === "Skipped" && board.message === skippedOnRequest;
-}
-
 export type Steering = "pause" | "resume" | "approve" | "back";
 
 /** Returns a merge patch for exactly this object, or the reason why none is needed. The lists add boards. */

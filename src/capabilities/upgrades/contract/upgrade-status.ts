@@ -29,6 +29,7 @@ const boardSchema = define(
       "Returned",
       "Missing",
     ]),
+    reason: z.enum(["Busy", "OnRequest"]).optional(),
     message: text,
     step: z.enum(upgradeSteps).optional(),
     order: count,
@@ -38,6 +39,8 @@ const boardSchema = define(
     file: "The file of the release that is for this board.",
     state:
       "`Failed`: the release could not be installed. `Returned`: it did not pass its trial, or kept crashing afterwards. `Missing`: the board has not come back from its restart.",
+    reason:
+      '`Busy`: the board waits, because a container says "not now". `OnRequest`: it is skipped only while `spec.skip` names it.',
     step: "The last step that the board may perform.",
     order: "Counts the changes of `step`. The board's answer names the one that it has seen.",
   },

@@ -9,7 +9,6 @@ import { pause } from "#dashboard/link/pause.ts";
 import { boards as knownBoards } from "#dashboard/store.ts";
 import { UsageError } from "#lib/errors.ts";
 import { parseJsonOrUndefined } from "#lib/parse-json.ts";
-import { isSkippedOnRequest } from "../contract/steering.ts";
 import { readUpgrade, type ShownUpgrade } from "./upgrade.ts";
 
 /** What the held release can do for some boards. */
@@ -40,7 +39,7 @@ export async function findHeldRelease(api: KubeApi, boards: readonly string[]): 
   const own = upgrade.status.boards.filter(({ name }) => boards.includes(name));
   return {
     upgrade,
-    joining: own.filter((board) => isSkippedOnRequest(board) && hasFile(board.name)).map(({ name }) => name),
+    joining: own.filter(({ name, reason }) => reason === "OnRequest" && hasFile(name)).map(({ name }) => name),
     included: own.filter(({ state }) => state !== "Skipped").map(({ name }) => name),
   };
 }
@@ -61,8 +60,8 @@ export async function joinUpgrade(api: KubeApi, { upgrade: shown, joining }: Hel
   await api.mergePatch(apiPath({ resource: "upgrades", name }), { metadata: { resourceVersion }, spec: { skip } });
   for (let asks = 0; asks < asksMax; asks += 1) {
     const boards = (await readUpgrade(api))?.status.boards ?? [];
-    if (!boards.some((board) => joining.includes(board.name) && isSkippedOnRequest(board))) return;
+    if (!boards.some(({ name, reason }) => joining.includes(name) && reason === "OnRequest")) return;
     await pause(askEveryMs);
   }
-  throw new UsageError("The leader has not taken them in, and may run an older release. Use `bramble upgrade`.");
+  throw new UsageError("The leader has not taken them in. Use `bramble upgrade`.");
 }

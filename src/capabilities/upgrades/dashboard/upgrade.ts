@@ -12,7 +12,14 @@ export const steerAction = { verb: "patch", group: "bramble.io", resource, name 
 const text = z.string().optional();
 const flag = z.boolean().optional();
 const names = z.array(z.string()).optional();
-const boardSchema = z.object({ name: z.string(), state: z.string(), stage: text, from: text, message: text });
+const boardSchema = z.object({
+  name: z.string(),
+  state: z.string(),
+  stage: text,
+  from: text,
+  reason: text,
+  message: text,
+});
 const upgradeSchema = z.object({
   metadata: z.object({ name: z.string(), uid: text, resourceVersion: text }),
   spec: z.object({

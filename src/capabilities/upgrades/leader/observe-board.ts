@@ -2,12 +2,13 @@
 
 import type { Node } from "#api/kinds/node.ts";
 import { findCondition } from "#api/meta/condition.ts";
-import { type UpgradeAnswer, upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
+import { isOutdated } from "#api/rules/outdated-board.ts";
+import { type UpgradeAnswer, upgradeReportOf } from "../contract/board-report.ts";
 import { nodeReadiness } from "../contract/fleet-state.ts";
 import { orderId, type UpgradeTarget } from "../contract/orders.ts";
-import { isSkippedOnRequest, skippedOnRequest } from "../contract/steering.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import type { UpgradeBoard } from "../contract/upgrade-status.ts";
+import { needsUpgrade, whyOrdersUnsupported } from "./outdated-boards.ts";
 
 export interface ObservedBoard extends UpgradeBoard {
   readonly node: Node;
@@ -17,9 +18,7 @@ export interface ObservedBoard extends UpgradeBoard {
   readonly isBusy: boolean;
 }
 
-type Verdict = Pick<UpgradeBoard, "state" | "message">;
-
-const busyPrefix = "busy: ";
+type Verdict = Pick<UpgradeBoard, "state" | "reason" | "message">;
 
 /** Timeout for a board's restart with a new version: much longer than a failed trial and the rollback. */
 const switchMsMax: Readonly<Record<UpgradeTarget, number>> = { program: 300_000, system: 2_400_000 };
@@ -53,7 +52,7 @@ function isChangingDirection({ spec, status }: Pick<Upgrade, "spec" | "status">)
 export function observeBoard(upgrade: Upgrade, before: UpgradeBoard, node: Node, stateMs: number): ObservedBoard {
   const id = orderId(upgrade.metadata.uid, before.order);
   const answer = isNewRound(upgrade) ? undefined : upgradeReportOf(node).answers?.find(({ order }) => order === id);
-  const { message: _, ...kept } = before;
+  const { reason: _reason, message: _message, ...kept } = before;
   const board = {
     ...kept,
     ...(before.from === undefined && answer?.running !== undefined && { from: answer.running }),
@@ -68,7 +67,7 @@ export function observeBoard(upgrade: Upgrade, before: UpgradeBoard, node: Node,
     : `it has not come back within ${limitMs / 60_000} minutes: check its power and its network`;
   const isMissing = board.state === "Switching" && isOverdue && !isNewRound(upgrade);
   // The board stays busy until it has answered its new order.
-  const isBusy = board.state === "Waiting" && board.message?.startsWith(busyPrefix) === true;
+  const isBusy = board.reason === "Busy";
   return { ...board, ...(isMissing && { state: "Missing", message }), node, answer: answer?.state, isBusy };
 }
 
@@ -78,19 +77,21 @@ function nextBoardState(
   node: Node,
   answer: UpgradeAnswer | undefined,
 ): Verdict {
-  const { name, state, message, step } = before;
-  const isAway = nodeReadiness(node) === "away";
-  const same = { state, ...(message !== undefined && { message }) };
+  const { name, state, reason, message, step } = before;
+  // The state of an outdated board is unknown, but it gets its orders.
+  const isAway = nodeReadiness(node) === "away" && !isOutdated(node);
+  const same = { state, ...(reason !== undefined && { reason }), ...(message !== undefined && { message }) };
   // A board that is done still answers while its stage waits, and may have gone back meanwhile.
-  const isStillDone = state === "Done" && answer === undefined && !isChangingDirection(upgrade);
+  const isStillDone =
+    state === "Done" && answer === undefined && !isChangingDirection(upgrade) && !needsUpgrade(node, upgrade);
   const isSkipped = upgrade.spec.skip?.includes(name) === true;
-  if (isSkippedOnRequest(before) && !isSkipped && !upgrade.spec.back) return { state: "Checking" };
+  if (reason === "OnRequest" && !isSkipped && !upgrade.spec.back) return { state: "Checking" };
   if (state === "Skipped" || isStillDone) return same;
   const isGivenUp = state === "Missing" && isAway && (isNewRound(upgrade) || isSkipped);
   const isUndecided = answer === undefined ? isSwitching(before) && !isGivenUp : isRestarting(answer, before);
   if (isUndecided && !isGivenUp) return { state: "Switching" };
   if (answer?.state === "done") return { state: "Done" };
-  if (isSkipped) return { state: "Skipped", message: skippedOnRequest };
+  if (isSkipped) return { state: "Skipped", reason: "OnRequest", message: "it is skipped on request" };
   if ((state === "Returned" || state === "Failed") && !isNewRound(upgrade)) return same;
   const obstacle = whyOrdersUnsupported(node);
   if (obstacle !== undefined) return { state: "Refused", message: obstacle };
@@ -99,7 +100,10 @@ function nextBoardState(
   if (isAway) return { state: "Away" };
   if (nodeReadiness(node) === "notReady")
     return { state: "Refused", message: `it is not Ready: ${findCondition(node.status.conditions, "Ready")?.message}` };
-  return verdict ?? (state === "Away" || isNewRound(upgrade) || step === undefined ? { state: "Checking" } : same);
+  return (
+    verdict ??
+    (state === "Away" || state === "Done" || isNewRound(upgrade) || step === undefined ? { state: "Checking" } : same)
+  );
 }
 
 function isRestarting({ state, busy }: UpgradeAnswer, before: UpgradeBoard): boolean {
@@ -112,7 +116,7 @@ function isRestarting({ state, busy }: UpgradeAnswer, before: UpgradeBoard): boo
 }
 
 function boardStateFromAnswer({ state, message, busy }: UpgradeAnswer, { spec }: Upgrade): Verdict {
-  if (busy !== undefined) return { state: "Waiting", message: `${busyPrefix}${busy}` };
+  if (busy !== undefined) return { state: "Waiting", reason: "Busy", message: `busy: ${busy}` };
   const why = message === undefined ? {} : { message };
   switch (state) {
     case "unfit":

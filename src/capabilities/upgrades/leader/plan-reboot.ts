@@ -3,7 +3,7 @@
 import type { Node } from "#api/kinds/node.ts";
 import { createHoursCheck } from "#capabilities/rollouts/contract/stages/switch-hours.ts";
 import { type Stage, type StageMember, walkStages } from "#capabilities/rollouts/contract/stages/walk-stages.ts";
-import { upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
+import { upgradeReportOf } from "../contract/board-report.ts";
 import { rebootSelectsBoard } from "../contract/chooses-board.ts";
 import {
   decideRestartTurn,
@@ -132,7 +132,7 @@ function nextRebootState(before: RebootBoard, node: Node, { stateMs }: RebootFac
   const presence = nodeReadiness(node);
   const hasRebooted = nodeBootId(node) !== bootID;
   const own = upgradeReportOf(node).reboot;
-  const obstacle = whyOrdersUnsupported(node) ?? (own?.bootID === bootID ? own?.obstacle : undefined);
+  const obstacle = own?.bootID === bootID ? own?.obstacle : undefined;
   if (!hasRebooted && obstacle !== undefined) return withState("Failed", obstacle);
   const busy = own?.bootID === bootID && !hasRebooted ? own?.busy : undefined;
   if (busy !== undefined && (presence !== "away" || state !== "Waiting"))

@@ -2,7 +2,6 @@
 
 import { createHoursCheck } from "#capabilities/rollouts/contract/stages/switch-hours.ts";
 import { oneStage } from "#capabilities/rollouts/contract/stages/terms.ts";
-import { whyOrdersUnsupported } from "../contract/board-report.ts";
 import {
   type FleetState,
   formatNames,
@@ -15,6 +14,7 @@ import type { Upgrade } from "../contract/upgrade.ts";
 import { isBoardWatched, type UpgradeBoard, type UpgradeStatus } from "../contract/upgrade-status.ts";
 import { assignStages } from "./line-up.ts";
 import { hasFailed, isNewRound, isPending, isSwitching, type ObservedBoard, observeBoard } from "./observe-board.ts";
+import { needsUpgrade } from "./outdated-boards.ts";
 import { replaceTester } from "./replace-tester.ts";
 import { planTurns, stepWhileWaiting, type Turns } from "./take-turns.ts";
 import { findOpenStages, type OpenStages, skipCommand, unreadyUpgradedBoards } from "./upgrade-stages.ts";
@@ -52,7 +52,10 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
     status.boards === undefined
       ? assignStages(policy?.spec.stages?.length ? policy.spec.stages : oneStage, fleet, spec.skip)
       : status;
-  const observed = before.flatMap((board) => {
+  const returning = Array.from(fleet.nodes.values())
+    .filter((node) => needsUpgrade(node, upgrade) && !before.some(({ name }) => name === node.metadata.name))
+    .map(({ metadata: { name } }): UpgradeBoard => ({ name, state: "Checking", order: 0 }));
+  const observed = [...before, ...returning].flatMap((board) => {
     const node = fleet.nodes.get(board.name);
     return node === undefined ? [] : [observeBoard(upgrade, board, node, facts.stateMs(board.name))];
   });
@@ -93,11 +96,6 @@ function findStartObstacle(boards: readonly ObservedBoard[], fleet: FleetState, 
     boards.filter((board) => board.state === "Checking" || isSwitching(board)).map(({ name }) => name),
   );
   if (silent !== "" && !isLate) return { phase: "Checking", message: `asking ${silent}` };
-  for (const { node } of fleet.voters) {
-    const own = fleet.nodes.get(node);
-    const why = own && whyOrdersUnsupported(own);
-    if (why !== undefined) return refused(`the voter ${node} cannot forward the upgrade to its boards: ${why}`);
-  }
   const refusing = boards.filter(({ state }) => state === "Refused");
   if (refusing.length > 0) return refused(describeCauses(refusing));
   const onTrial = formatNames(boards.filter(({ answer }) => answer === "trying").map(({ name }) => name));

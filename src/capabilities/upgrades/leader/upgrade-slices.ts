@@ -2,8 +2,10 @@
 
 import { nodeResource } from "#api/kinds/node.ts";
 import { loadedImageName } from "#api/rules/images/pod-images.ts";
+import { peerNode } from "#boards/slice/reductions.ts";
 import type { SliceExtension } from "#boards/slice-extension.ts";
 import { loadedImageResource } from "#capabilities/images/contract/loaded-image.ts";
+import { boardsWithLatestBuild } from "#capabilities/images/contract/loaded-image-copies.ts";
 import { toSliceObject } from "#capabilities/images/contract/loaded-image-slice.ts";
 import { isReleaseImage, releaseImageName } from "#capabilities/images/contract/release-image.ts";
 import { upgradeReport } from "../contract/board-report.ts";
@@ -22,6 +24,11 @@ export const upgradeSlices: SliceExtension = ({ informers, touchAll }) => {
   images.onChange(({ object }) => {
     if (isReleaseImage(object.spec.image)) touchAll();
   });
+  /** A board fetches its release file by storing the image that carries the file. */
+  const imagesFor = (board: string) =>
+    Array.from(upgrades.cache.values())
+      .flatMap((upgrade) => fileToKeep(upgrade, board) ?? [])
+      .flatMap((file) => images.cache.get(loadedImageName(releaseImageName(file))) ?? []);
   const objectsFor = (board: string) => {
     const node = nodes.cache.get(board);
     if (node === undefined || upgrades.cache.size + trusts.cache.size + reboots.cache.size === 0) return [];
@@ -30,11 +37,13 @@ export const upgradeSlices: SliceExtension = ({ informers, touchAll }) => {
       trusts: [...trusts.cache.values()],
       reboots: [...reboots.cache.values()],
     };
-    // A board fetches its release file by storing the image that carries the file.
-    const kept = sources.upgrades
-      .flatMap((upgrade) => fileToKeep(upgrade, board) ?? [])
-      .flatMap((file) => images.cache.get(loadedImageName(releaseImageName(file))) ?? []);
-    return [...buildBoardOrders(node, sources), ...kept.map((image) => toSliceObject(image, [board]))];
+    return [...buildBoardOrders(node, sources), ...imagesFor(board).map((image) => toSliceObject(image, [board]))];
   };
-  return { objectsFor, reportedAnnotations: [upgradeReport.key] };
+  const objectsForReturning = (board: string) => {
+    const holders = imagesFor(board)
+      .flatMap((image) => [image.spec.receivedBy, ...boardsWithLatestBuild(image)])
+      .flatMap((name) => (name !== board && nodes.cache.get(name)) || []);
+    return [...objectsFor(board).filter(({ kind }) => kind !== "Reboot"), ...new Set(holders.map(peerNode))];
+  };
+  return { objectsFor, objectsForReturning, reportedAnnotations: [upgradeReport.key] };
 };

@@ -41,7 +41,7 @@ export async function writeReleaseLists(directory: string, options: ListOptions)
     throw new UsageError(
       `${directory} has no valid ${releaseListName}: build it with scripts/release, or give --as VERSION`,
     );
-  if (!isVersion(version)) throw new UsageError(`'${version}' is no version: give three or four numbers, as in 0.6.0`);
+  if (!isVersion(version)) throw new UsageError(`'${version}' is no version: give three or four numbers, as in 1.2.0`);
   const packageMin = options.packageMin ?? present?.files.find(({ kind }) => kind === "program")?.packageMin;
 
   const files: ReleaseFile[] = [];

@@ -2,8 +2,10 @@
 
 import type { ControllerExtension } from "#controllers/controller-extension.ts";
 import type { Leader } from "#platform/board/leader.ts";
+import { bramble } from "#platform/host/release.ts";
 import { mayBeOnTrial } from "../contract/board-report.ts";
 import type { Voter } from "../contract/fleet-state.ts";
+import { explainOutdated } from "../leader/outdated-boards.ts";
 import { type UpgradePorts, upgradeController } from "../leader/reconcile.ts";
 
 /** How many log entries a caught-up voter may lag, since entries are in flight while clients write. */
@@ -22,7 +24,10 @@ export function upgradesLeader(leader: Leader, mayLoseLink: (board: string) => b
   };
   return {
     controllers: [upgradeController(leader, ports)],
-    hooks: { mayRestartSlowly: (node) => mayBeOnTrial(node) || mayLoseLink(node.metadata.name) },
+    hooks: {
+      mayRestartSlowly: (node) => mayBeOnTrial(node) || mayLoseLink(node.metadata.name),
+      explainOutdated: (node) => explainOutdated(node, bramble.previousVersion),
+    },
   };
 }
 

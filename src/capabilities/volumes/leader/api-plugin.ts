@@ -1,6 +1,5 @@
 /** The additions of this capability to the API server. */
 
-import { isClaim, isNode, isVolume } from "#api/kinds/kind-guards.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
 import { localClassName } from "#api/rules/volumes/storage-class-name.ts";
@@ -13,7 +12,7 @@ import {
   warnOfUnusedCopies,
 } from "../contract/copy-settings.ts";
 import { trashSpaceSchema } from "../contract/trash-space.ts";
-import { readTrashTimeAnnotation, trashTimeWarnings, validateTrashTime } from "../contract/trash-time.ts";
+import { trashTimeWarnings, validateTrashTime } from "../contract/trash-time.ts";
 import { volumesPath } from "../contract/volume-copy.ts";
 import { asideOfAnnotation } from "../contract/volume-names.ts";
 import { openArchiveTransfer, transferRights } from "./archives/serve-volume-copy.ts";
@@ -37,35 +36,6 @@ export const volumesApiPlugin: ApiPlugin = {
   ],
   admission: { beforeDefaults: [guardOrders, guardOperations], validate: [warnOfFullTrashOnDeletion] },
   fleetReports: [asideOfAnnotation],
-  features: [
-    {
-      name: "drains and moves by the leader",
-      needs: "LeaderDrains",
-      isUsedBy: (object) =>
-        (isNode(object) && object.spec.drain !== undefined) || (isVolume(object) && object.spec.move !== undefined),
-    },
-    {
-      name: "operations on claims by the leader",
-      needs: "ClaimOperations",
-      isUsedBy: (object) => isClaim(object) && object.spec.operation !== undefined,
-    },
-    {
-      name: "copies of claims",
-      needs: "ClaimCopies",
-      onOlderBoards: "they neither send nor keep copies",
-      // Only claims count as a use. The StorageClass itself does not, because every new leader creates it.
-      isUsedBy: (object) =>
-        isClaim(object) &&
-        (object.spec.storageClassName === copiedClassName ||
-          object.metadata.annotations?.[copiesAnnotation] !== undefined),
-    },
-    {
-      name: "times in the trash",
-      needs: "Trash",
-      onOlderBoards: "they remove deleted volumes at once",
-      isUsedBy: (object) => object.kind === "StorageClass" && readTrashTimeAnnotation(object) !== undefined,
-    },
-  ],
   firstObjects: () => [
     buildLocalStorageClass(localClassName, { "storageclass.kubernetes.io/is-default-class": "true" }),
     buildLocalStorageClass(copiedClassName, { [copiesAnnotation]: "1" }),

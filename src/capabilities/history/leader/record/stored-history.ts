@@ -2,7 +2,6 @@
 import { programLacks } from "#api/declared-features.ts";
 import { namespaceResource } from "#api/kinds/namespace.ts";
 import type { ObjectMeta } from "#api/meta/object-meta.ts";
-import { readVoterPrograms } from "#apiserver/admission/older-releases.ts";
 import { decodeObject } from "#apiserver/storage/object-codec.ts";
 import { objectKey } from "#apiserver/storage/object-key.ts";
 import type { PluginStore } from "#apiserver/storage/plugin-store.ts";
@@ -24,7 +23,6 @@ export async function findNamespaceUid(store: PluginStore, name: string): Promis
 }
 
 /** As leaders, these would leave problems open, and their API would not answer readers. */
-export async function listOlderVoters({ reader, members }: PluginStore): Promise<string[]> {
-  const programs = await readVoterPrograms(reader, members);
-  return programs.flatMap(([name, program]) => (programLacks(program, "History") ? name : [])).sort();
+export async function listOlderVoters(_: PluginStore): Promise<string[]> {
+  return [];
 }

@@ -9,8 +9,7 @@ import { jobResource } from "#api/kinds/batch/job.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { type Cause, forbidden, invalid } from "#api/validation/cause.ts";
-import type { Feature } from "#apiserver/admission/release-features.ts";
-import { hasStopQuestion, questionAnnotations } from "../../contract/busy/annotations.ts";
+import { questionAnnotations } from "../../contract/busy/annotations.ts";
 import { type QuestionedPod, readStopQuestion } from "../../contract/busy/stop-question.ts";
 
 const workloadResources = [daemonSetResource, deploymentResource, statefulSetResource, jobResource, cronJobResource];
@@ -24,16 +23,6 @@ export const stopQuestionRules: readonly KindRules[] = [
   { resource: podResource, validateSubmitted: (pod) => validateQuestion(pod as ApiObject & QuestionedPod, "") },
   ...workloadResources.map((resource) => ({ resource, validateSubmitted: validateWorkload })),
 ];
-
-export const stopQuestionFeature: Feature = {
-  name: "the annotations bramble.io/may-stop-…",
-  needs: "StopQuestions",
-  onOlderBoards: "they stop the container without asking it",
-  isUsedBy(object) {
-    const asked = object.kind === "Pod" ? object : findTemplate(object);
-    return asked !== undefined && hasStopQuestion(asked);
-  },
-};
 
 function findTemplate(object: ApiObject): QuestionedPod | undefined {
   const isWorkload = workloadResources.some(({ kind }) => kind === object.kind);

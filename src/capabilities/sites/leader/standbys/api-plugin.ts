@@ -58,13 +58,5 @@ export const standbysApiPlugin: ApiPlugin = {
     ...otherKinds.map((resource) => ({ resource, validateSubmitted: validateOtherKind })),
   ],
   admission: { authorize: [protectOrders] },
-  features: [
-    {
-      name: "standbys",
-      needs: "Standbys",
-      onOlderBoards: "their pods have no standbys, and they stand by for none",
-      isUsedBy: (object) => wantsStandby(object) && workloadKinds.some(({ kind }) => kind === object.kind),
-    },
-  ],
   clusterRoles: [clusterRole("bramble:standby-reader", [rule(readVerbs, "bramble.io", "standbys")], ["view"])],
 };
