@@ -448,7 +448,7 @@ it("names a job's folder in a drain, but not one that a claim has taken over", a
   await expectStatus("Scheduled; Unaware b1,b2");
   const session: Loose = { request: async ({ method, path }: Loose) => (await fleet.test.send(method, path)).body };
   const listLeft = async (name: string) =>
-    (await jobFolders.listLeft(session, { metadata: { name } } as Loose, undefined)).map(({ message }) => message);
+    (await jobFolders.listLeft(session, { metadata: { name } } as Loose, "1")).map(({ message }) => message);
   expect(await listLeft("b1")).toEqual([
     "the BoardJob team/water writes to the hostPath /srv/meter, which stays on b1",
   ]);

@@ -52,20 +52,14 @@ it("leaves a Service of the same name alone, and keeps its own one intact", asyn
   await fleet.until("the Service is gone", async () => (await team.find("Service", "readings")) === undefined);
 });
 
-it("shows a refused Service, and boards of an older release", async () => {
+it("shows a refused Service, until it is allowed", async () => {
   const { fleet, shop, team, remove, waitForState } = await startFleet();
   await shop.in("team").create("ResourceQuota", "none", { spec: { hard: { services: "0" } } });
   await fleet.pass(500);
   await team.create("MqttBridge", "readings", { spec });
   await waitForState("ServiceRefused");
   await remove("/api/v1/namespaces/team/resourcequotas/none");
-  const old = { status: { nodeInfo: { kubeletVersion: "v1.34.0+bramble.0.6.0" } } };
-  await fleet.test.send("PATCH", "/api/v1/nodes/b2/status", old, "application/merge-patch+json");
-  await team.create("Pod", "sensor", pod({ nodeName: "b2" }));
-  await waitForState("OlderBoards");
-  expect((await team.find("MqttBridge", "readings")).status.conditions[0].message).toContain(
-    "pods on b2 cannot connect",
-  );
+  await waitForState("Ready");
 });
 
 it("gives a board the bridge and its own account while it has pods or a backlog, and tells it of the deletion", async () => {

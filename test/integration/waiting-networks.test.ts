@@ -44,7 +44,10 @@ async function deleteAndRestore() {
   const request = { schedule: "nightly", backup: "0000000a" };
   const owner = { fleet: "home", authority: "0f".repeat(8), schedule: request.schedule };
   const repository: Loose = {
-    [backupListPath]: { backups: [{ ...owner, id: request.backup, timeMs: fleet.test.clock.nowMs(), claims: [] }] },
+    [backupListPath]: {
+      authority: owner.authority,
+      backups: [{ ...owner, id: request.backup, timeMs: fleet.test.clock.nowMs(), claims: [], groups: [] }],
+    },
     [backupObjectsPath]: { metadata: {}, items: namespaceManifests(saved, "team", request) },
   };
   await shop.create("BackupSchedule", "nightly", { spec: { repository: "/mnt/usb", board: "b1", secretName: "key" } });

@@ -1,7 +1,7 @@
 /** Validates pods and their updates. */
 import { sameJson } from "#lib/same-json.ts";
+import { withClaimsForFolders } from "#migrations/contract/former-folders.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
-import { withClaimsForFolders } from "../rules/volumes/former-folders.ts";
 import { type Cause, forbidden } from "../validation/cause.ts";
 import type { Container } from "./container.ts";
 import { validateDeletionCost } from "./pod-deletion-cost.ts";

@@ -40,7 +40,7 @@ export const leaderExtensions: readonly ((leader: Leader) => ControllerExtension
   acmeIngressLeader,
   (leader) => volumesLeader(leader, volumeAdditions),
   (leader) => imagesLeader(leader, createImageLookUp(readBoardSecret)),
-  (leader) => updatesLeader(leader, openRegistryReader, () => leader.replicated.members.map(({ node }) => node)),
+  (leader) => updatesLeader(leader, openRegistryReader),
   sourcesLeader,
   (leader) => backupsLeader(leader, findRepositoryExposure, runReader),
   bridgesLeader,

@@ -21,8 +21,8 @@ import { createTheftFinder } from "#capabilities/theft/leader/stolen-revisions.t
 import { updatesLeader } from "#capabilities/updates/leader/updates-leader.ts";
 import { volumesLeader } from "#capabilities/volumes/leader/volumes-leader.ts";
 import { createClaimsPart } from "#capabilities/volumes/linux/claims-part.ts";
-import { createFormerFoldersPart } from "#capabilities/volumes/linux/former-folders-part.ts";
 import { volumesPart } from "#capabilities/volumes/linux/volumes-part.ts";
+import { createFormerFoldersPart } from "#migrations/per-board-claims/former-folders-part.ts";
 import { openAgentLink } from "../board/agent-link.ts";
 import { foundingFiles } from "../commands/founding-files.ts";
 import { newVoterId } from "../commands/new-board.ts";

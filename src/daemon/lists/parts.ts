@@ -21,11 +21,12 @@ import { rolloutsPart } from "#capabilities/rollouts/linux/rollouts-part.ts";
 import { observerPart } from "#capabilities/sites/linux/observer-part.ts";
 import { sitesPart } from "#capabilities/sites/linux/sites-part.ts";
 import { upgradePart } from "#capabilities/upgrades/linux/upgrade-part.ts";
-import { claimsPart } from "#capabilities/volumes/linux/claims-part.ts";
+import { createClaimsPart, linuxClaimsSystem } from "#capabilities/volumes/linux/claims-part.ts";
 import { copiesPart } from "#capabilities/volumes/linux/copies-part.ts";
-import { formerFoldersPart } from "#capabilities/volumes/linux/former-folders-part.ts";
 import { volumesPart } from "#capabilities/volumes/linux/volumes-part.ts";
 import { migrationPart } from "#migrations/migration-part.ts";
+import { formerFoldersPart } from "#migrations/per-board-claims/former-folders-part.ts";
+import { takeOverFormerFolder } from "#migrations/per-board-claims/take-over-folder.ts";
 import type { BoardPart } from "#platform/board/board-part.ts";
 import { boardCertificatesPart } from "../board/parts/certificates.ts";
 import { boardClockPart } from "../board/parts/clock.ts";
@@ -53,7 +54,7 @@ export const podParts: readonly BoardPart[] = [
   ingressPart,
   lanAddressesPart,
   uplinkPart,
-  claimsPart,
+  createClaimsPart({ ...linuxClaimsSystem, takeOverData: takeOverFormerFolder }),
   imagesPart,
   volumesPart,
   formerFoldersPart,

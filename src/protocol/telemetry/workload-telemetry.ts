@@ -107,6 +107,7 @@ const containerUpdateSchema = z.object({
       digest: z.string(),
       state: z.enum(["Available", "Waiting", "Reported", "Undone", "NoBuild"]),
       message: z.string().optional().meta({ description: "Why the fleet does not take it now." }),
+      advisesWithoutData: z.boolean().optional().meta({ description: "It can be taken without keeping the data." }),
     }),
   ),
   note: z.string().optional().meta({ description: "Why the image is not looked up, or which tags are left out." }),

@@ -30,8 +30,8 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
     substitutions: [
       {
         file: "src/capabilities/volumes/board/copies/copy-checks.ts",
-        from: 'before: isFull ? "content" : needsStatus ? "status" : undefined, canCompare,',
-        to: "canCompare: false,",
+        from: 'before: isFull ? "content" : needsStatus ? "status" : undefined,',
+        to: "",
       },
       {
         file: "src/capabilities/volumes/board/copies/copy-checks.ts",

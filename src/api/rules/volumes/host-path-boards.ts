@@ -14,8 +14,8 @@ export function isUnplacedHostPath({ spec }: PersistentVolume): boolean {
 }
 
 /**
- * Whether the volume's pods stay on the boards that have used it. A `ReadWriteMany` volume that an earlier release has
- * bound stays free, because its owner may rely on a share that all boards have mounted at its path.
+ * Whether the volume's pods stay on the boards that have used it. A `ReadWriteMany` volume that is bound without a
+ * record of its boards stays free, because its owner may rely on a share that all boards have mounted at its path.
  */
 export function isTiedByUse(volume: PersistentVolume): boolean {
   if (!isUnplacedHostPath(volume)) return false;

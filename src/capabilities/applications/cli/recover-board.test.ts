@@ -64,7 +64,10 @@ function promote(words: string, refused: readonly string[] = [], trial: Trial = 
   const copies = [{ node: "b1", state: "Complete", ageMs: 90_000, isOnline: true }];
   const claims = copied.map((name) => ({ namespace: "default", name, node: "b2", offlineMs: 60_000, copies }));
   const transport = api.api.asTransport(administrator);
-  const bodies: Loose = { [overviewPath]: { applications: [], attention: [], claims }, [backupListPath]: { backups } };
+  const bodies: Loose = {
+    [overviewPath]: { applications: [], attention: [], claims },
+    [backupListPath]: { authority: "0f", backups },
+  };
   const withOverview: Loose = {
     request: (request: Loose, signal: Loose) =>
       request.path in bodies ? { status: 200, body: bodies[request.path] } : transport.request(request, signal),
@@ -110,7 +113,7 @@ it("goes on past an application that fails, and does the rest when it is run aga
 async function buildBackup(id: string, afterMs: number, keys: readonly string[]): Promise<Backup> {
   const timeMs = Date.parse((await api.get(core)).body.metadata.creationTimestamp) + afterMs;
   const claims = keys.map((claim) => ({ claim, snapshot: id, files: 1, bytes: 1 }));
-  return { id, timeMs, fleet: "home", authority: "0f", schedule: "nightly", claims };
+  return { id, timeMs, fleet: "home", authority: "0f", schedule: "nightly", claims, groups: [[...keys]] };
 }
 
 it.each([

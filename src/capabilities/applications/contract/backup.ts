@@ -7,7 +7,6 @@ import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
 import type { Application } from "#api/rules/applications/find-applications.ts";
 import { findPodTemplate } from "#api/rules/applications/object-uses.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
-import { readFormerFolder } from "#api/rules/volumes/former-folders.ts";
 import { ownBoardOf, perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
 import { hasStatus, httpStatus } from "#api/send-request.ts";
 import { list, type RequestSession, read } from "#api/typed-requests.ts";
@@ -17,6 +16,7 @@ import { noScheduleText, requestBackup } from "#capabilities/backups/contract/re
 import { statusEntriesByKey } from "#capabilities/backups/contract/source-entries.ts";
 import { writableHostPath, writableHostPaths } from "#capabilities/volumes/contract/host-paths.ts";
 import { UsageError } from "#lib/errors.ts";
+import { readFormerFolder } from "#migrations/contract/former-folders.ts";
 
 /** Lists the claims with the application's data, also those that it shares. */
 export function listDataClaims({ parts, shared }: Pick<Application, "parts" | "shared">): PlainObject[] {

@@ -63,12 +63,7 @@ export async function planDeletion(session: RequestSession, application: ReadApp
     );
   const key = findProjectKey(application);
   const lists = await Promise.all(
-    readerResources.map((resource) =>
-      listObjects(send, { resource, namespace })
-        // A voter of an earlier release lacks some of these kinds.
-        .catch((thrown: unknown) => ignoreStatus(httpStatus.notFound)(thrown) ?? [])
-        .catch(unlessForbidden),
-    ),
+    readerResources.map((resource) => listObjects(send, { resource, namespace }).catch(unlessForbidden)),
   );
   const removals = chooseRemovals(application, {
     readers: lists.includes(undefined) ? undefined : lists.flatMap((list) => list ?? []),

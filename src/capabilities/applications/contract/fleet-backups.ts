@@ -25,7 +25,7 @@ export async function readFleetBackups(session: RequestSession): Promise<FleetBa
       const listed = backupListSchema.parse(
         await session.request({ method: "POST", path: backupListPath, body: { schedule } }),
       );
-      const own = listed.backups.filter(({ authority }) => authority === (listed.authority ?? authority));
+      const own = listed.backups.filter(({ authority }) => authority === listed.authority);
       backups.push(...own.map((backup) => ({ backup, schedule })));
       problems.push(...[describeUnreadableSnapshots(listed) ?? []].flat());
     } catch (thrown) {

@@ -2,7 +2,7 @@
 
 import type { BoardPath } from "#capabilities/volumes/contract/host-paths.ts";
 import type { RestoredFleet, RestoreOptions } from "#cli/cli-actions.ts";
-import type { Backup, BackupList } from "../contract/backup-catalogue.ts";
+import type { Backup, ListedBackups } from "../contract/backup-catalogue.ts";
 
 /** A backup repository, and its credential files. Other credentials come from restic's environment variables. */
 export interface RepositoryOptions {
@@ -90,7 +90,7 @@ export interface FleetRestoreDialogue {
 
 export interface BackupActions {
   /** Runs restic on this machine, and needs no fleet. */
-  listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<BackupList>;
+  listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<ListedBackups>;
   /** Creates the fleet again from a repository, with this board as its only voter. */
   restoreBackup(
     options: BackupRestoreOptions,

@@ -11,7 +11,7 @@ import { nameParser } from "#cli/option-values.ts";
 import { formatOption, type OutputFormat } from "#cli/output.ts";
 import { addBoardOptions, addConnectionOptions } from "#cli/shared-options.ts";
 import { UsageError } from "#lib/errors.ts";
-import type { BackupList } from "../contract/backup-catalogue.ts";
+import type { ListedBackups } from "../contract/backup-catalogue.ts";
 import { selectOfBoard } from "../contract/board-summary.ts";
 import { parseRepository } from "../contract/repository-address.ts";
 import type { BackupActions, RepositoryOptions } from "./backup-actions.ts";
@@ -54,7 +54,7 @@ export function addBackupCommands(
     .addOption(formatOption())
     .action(async (flags: ListFlags) => {
       const { repository, board } = flags;
-      const { backups: all, authority }: BackupList = await (repository === undefined
+      const { backups: all, authority }: ListedBackups = await (repository === undefined
         ? listScheduleBackups(await openShare(flags), flags.schedule)
         : io
             .interruptible((signal) => actions.listRepository({ ...flags, repository }, signal))

@@ -13,6 +13,7 @@ import type { ApplicationData } from "#cli/objects/application-words.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
 import { UsageError } from "#lib/errors.ts";
+import { claimKeyOfFormerFolder } from "#migrations/contract/former-folders.ts";
 import {
   areSavedAtOneMoment,
   type Backup,
@@ -20,7 +21,6 @@ import {
   findSavedClaim,
   listBackupsUpTo,
 } from "../contract/backup-catalogue.ts";
-import { claimKeyOfFormerFolder } from "../contract/former-folder-keys.ts";
 import { parsePathKey, pathKey } from "../contract/path-key.ts";
 import {
   chooseRestore,

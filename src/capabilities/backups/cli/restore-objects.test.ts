@@ -21,15 +21,16 @@ const names = ["db", "files"];
 let api: TestApi;
 let list: BackupList;
 
+const authority = "0f".repeat(8);
 const backupOf = (id: string, claims: readonly string[]) => ({
   id,
   timeMs: 0,
   fleet: "home",
-  authority: "0f".repeat(8),
+  authority,
   schedule: "nightly",
   claims: claims.map((name) => ({ claim: `default/${name}`, snapshot: id, files: 1, bytes: 1 })),
+  groups: claims.length > 1 ? [claims.map((name) => `default/${name}`)] : [],
 });
-/** As 0.6.0 has made them: without groups. */
 const ownBackups = [backupOf("0000000b", ["db"]), backupOf("0000000a", names)];
 const backups = [{ ...backupOf("0000000f", names), authority: "ee", timeMs: Date.UTC(2100, 0) }, ...ownBackups];
 
@@ -80,7 +81,7 @@ async function planOnPage() {
     },
   };
   const { body } = await api.get("/apis/bramble.io/v1/backupschedules/nightly");
-  const source = { ...list, schedule: backupScheduleResource.schema.parse(body), authority: "0f".repeat(8) };
+  const source = { ...list, schedule: backupScheduleResource.schema.parse(body) };
   const claim = { namespace: "default", name: "db" };
   const wanted = { claim, backup: undefined, isBeside: false, only: false, to: undefined, force: true };
   return planRestore(requests, source, wanted);
@@ -100,7 +101,7 @@ function restoreNamespace(backup: string, listed: BackupList, items: readonly ob
 }
 
 beforeEach(async () => {
-  list = { backups };
+  list = { authority, backups };
   api = await TestApi.open();
   await send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });
   const nodeInfo = { kubeletVersion: "v1.34.0+bramble.0.8.0" };
@@ -154,7 +155,7 @@ describe("a restore names the newer backup that it passes over for an older one 
     const items = [{ apiVersion: "v1", kind: "Namespace", metadata: { name: "default" } }];
     const { apiVersion, kind, spec } = (await api.get(`${claimsPath}/db`)).body;
     const claim = { apiVersion, kind, metadata: { name: "db", namespace: "default" }, spec };
-    const listed = { backups: ownBackups.map((backup) => ({ ...backup, groups })) };
+    const listed = { authority, backups: ownBackups.map((backup) => ({ ...backup, groups })) };
     expect((await restoreNamespace("0000000b", listed, [...items, claim])).err).toMatch(passed);
   });
 
@@ -200,7 +201,7 @@ describe("a stopped application of two services", () => {
     const { spec } = (await api.get(`${claimsPath}/db`)).body;
     const metadata = { name: "same-board", labels: { [composeProjectLabel]: "shop" } };
     await send("POST", claimsPath, { metadata, spec: { ...spec, volumeName: undefined } });
-    list = { backups: [backupOf("0000000a", [...names, "same-board"])] };
+    list = { authority, backups: [backupOf("0000000a", [...names, "same-board"])] };
     expect((await run("backup restore app/shop")).err).not.toContain("same-board");
     expect((await run("backup restore app/shop --to b1")).err).toMatch(/Restoring .*default\/same-board/);
   });
@@ -221,7 +222,7 @@ it("takes the claim of another service along, also without pods, and says if a r
     await api.send("DELETE", `/api/v1/namespaces/default/pods/${metadata.name}?gracePeriodSeconds=0`);
   for (const name of names)
     await send("PATCH", `${claimsPath}/${name}`, { metadata: { labels: { "bramble.io/compose-project": "shop" } } });
-  list = { backups: [{ ...backupOf("0000000a", names), groups: [] }] };
+  list = { authority, backups: [{ ...backupOf("0000000a", names), groups: [] }] };
   const { code, asked, err } = await restore("");
   expect([code, asked]).toEqual([0, { db: "0000000a", files: "0000000a" }]);
   expect(err).toContain("the backup 0000000a has not saved them at one moment");
@@ -234,6 +235,7 @@ describe("a restore says when the trash has newer data than the backup, and not 
     const at = (counter: number) => ({ ...beginLineage("a"), counter });
     const backup = backupOf("0000000a", names);
     list = {
+      authority,
       backups: [{ ...backup, claims: backup.claims.map((each) => ({ ...each, position: formatPosition(at(5)) })) }],
     };
     const origin = (claim: string) => ({ namespace: "default", claim });
@@ -291,8 +293,8 @@ it("restores neither claim while the board still turns a copy into the volume of
 });
 
 it("after a rekey, chooses among the backups of the CA that the voter names, not of the kubeconfig's", async () => {
-  const authority = "ab".repeat(8);
-  list = { authority, backups: [backupOf("0000000c", names), { ...backupOf("0000000a", names), authority }] };
+  const rekeyed = { authority: "ab".repeat(8) };
+  list = { ...rekeyed, backups: [backupOf("0000000c", names), { ...backupOf("0000000a", names), ...rekeyed }] };
   expect((await restore("")).asked).toEqual({ db: "0000000a", files: "0000000a" });
 });
 
@@ -358,7 +360,7 @@ describe("a group with a path", () => {
   beforeEach(() => {
     const backup = backupOf("0000000a", names);
     const claims = [...backup.claims, { claim: "b1:/srv/app", snapshot: backup.id, files: 1, bytes: 1 }];
-    list = { backups: [{ ...backup, claims, groups: [claims.map(({ claim }) => claim)] }] };
+    list = { authority, backups: [{ ...backup, claims, groups: [claims.map(({ claim }) => claim)] }] };
   });
 
   it("stays held if the result of the path cannot be read", async () => {
@@ -442,7 +444,9 @@ it("points to the repository's address if a schedule has no backups", async () =
   const transport = api.api.asTransport(administrator);
   const empty = Object.assign(Object.create(transport), {
     request: (request: Loose, signal: Loose) =>
-      request.path === backupListPath ? { status: 200, body: { backups: [] } } : transport.request(request, signal),
+      request.path === backupListPath
+        ? { status: 200, body: { authority, backups: [] } }
+        : transport.request(request, signal),
   });
   const { code, err } = await brambleCommand("backup list", { actions: { connect: async () => connectionTo(empty) } });
   expect([code, err]).toEqual([0, expect.stringContaining("check spec.repository of the schedule nightly")]);
@@ -465,7 +469,7 @@ it("opens another fleet's backups to the namespace only if one of them is restor
 });
 
 it("sends the user to `restore claim` for a namespace that is newer than a repeated state", async () => {
-  const listed = { backups: [{ ...backupOf("0000000c", names), stateTimeMs: 0 }] };
+  const listed = { authority, backups: [{ ...backupOf("0000000c", names), stateTimeMs: 0 }] };
   const { err } = await restoreNamespace("0000000c", listed, []);
   expect(err).toMatch(/create the namespace and its claims, then run `bramble backup restore claim`/);
 });
@@ -483,7 +487,7 @@ describe("a namespace that is newer than a backup", () => {
 
   beforeEach(async () => {
     const timeMs = Date.parse((await readMetadata()).creationTimestamp) + 1_000;
-    list = { backups: [{ ...backupOf("0000000b", ["db"]), timeMs }, earlier] };
+    list = { authority, backups: [{ ...backupOf("0000000b", ["db"]), timeMs }, earlier] };
   });
 
   it("gets the Pod Security level under which its users wrote the saved objects", async () => {
@@ -537,7 +541,7 @@ describe("an application of which each board has its own claim", () => {
       id,
       boards.map((board) => `data.${board}`),
     );
-    return { ...backup, claims: backup.claims.map((saved, index) => ({ ...saved, board: boards[index] })) };
+    return { ...backup, groups: [], claims: backup.claims.map((saved, index) => ({ ...saved, board: boards[index] })) };
   };
 
   /** s3 is not connected, and no backup has s4. */
@@ -566,6 +570,7 @@ describe("an application of which each board has its own claim", () => {
       await send("POST", claimsPath, { metadata: own, spec: { ...claim, volumeName: name } });
     }
     list = {
+      authority,
       backups: [
         ofBoards("0000000c", ["s1"]),
         ofBoards("0000000b", ["s1", "s3"]),

@@ -8,11 +8,10 @@ import { ApiClient } from "#client/api-client.ts";
 import { UsageError } from "#lib/errors.ts";
 import {
   type Backup,
-  type BackupList,
   backupListPath,
   backupListSchema,
   describeUnreadableSnapshots,
-  toAuthorityId,
+  type ListedBackups,
 } from "../contract/backup-catalogue.ts";
 import {
   type BackupSchedule,
@@ -52,12 +51,11 @@ export async function listBackups(
 ): Promise<{ readonly backups: Backup[]; readonly authority: string }> {
   const body = { schedule: metadata.name };
   const list = backupListSchema.parse(await session.request({ method: "POST", path: backupListPath, body }));
-  const { authority = toAuthorityId(session.fleet.caSha256) } = list;
-  return { backups: warnOfUnreadableSnapshots(session.io, list), authority };
+  return { backups: warnOfUnreadableSnapshots(session.io, list), authority: list.authority };
 }
 
 /** Lists the backups for `bramble backup list`. A fleet without a schedule has none, which is not an error. */
-export async function listScheduleBackups(session: ObjectSession, name: string | undefined): Promise<BackupList> {
+export async function listScheduleBackups(session: ObjectSession, name: string | undefined): Promise<ListedBackups> {
   const schedule = await findScheduleIfAny(session, name);
   if (schedule === undefined) {
     session.io.err(`Warning: ${noScheduleText}\n`);
@@ -72,7 +70,7 @@ export async function listScheduleBackups(session: ObjectSession, name: string |
   return { backups, authority };
 }
 
-export function warnOfUnreadableSnapshots(io: Pick<CliContext, "err">, list: BackupList): Backup[] {
+export function warnOfUnreadableSnapshots(io: Pick<CliContext, "err">, list: ListedBackups): Backup[] {
   const unreadable = describeUnreadableSnapshots(list);
   if (unreadable !== undefined) io.err(`Warning: backups may be missing, because ${unreadable}\n`);
   return list.backups;

@@ -10,7 +10,7 @@ import { z } from "zod";
 import { UsageError } from "#lib/errors.ts";
 import { memoize } from "#lib/memoize.ts";
 import { percentDecode } from "#lib/percent-decode.ts";
-import { claimKeyOfFormerFolder } from "./former-folder-keys.ts";
+import { claimKeyOfFormerFolder } from "#migrations/contract/former-folders.ts";
 
 export const resticSnapshotSchema = z.object({
   id: z.string().regex(/^[0-9a-f]{64}$/),
@@ -21,13 +21,13 @@ export type ResticSnapshot = z.infer<typeof resticSnapshotSchema>;
 
 export const snapshotListSchema = z.object({
   snapshots: z.array(resticSnapshotSchema),
-  /** The IDs of the snapshots that could not be loaded. A board of 0.6.0 does not report them. */
-  unreadable: z.array(z.string()).optional(),
+  /** The IDs of the snapshots that could not be loaded. */
+  unreadable: z.array(z.string()),
 });
 export type SnapshotList = z.infer<typeof snapshotListSchema>;
 
 /** Returns a message with cause and remedy if some snapshots are unreadable, otherwise undefined. */
-export function describeUnreadableSnapshots({ unreadable = [] }: Pick<SnapshotList, "unreadable">): string | undefined {
+export function describeUnreadableSnapshots({ unreadable = [] }: Pick<BackupList, "unreadable">): string | undefined {
   const [first] = unreadable;
   if (first === undefined) return undefined;
   const more = unreadable.length > 1 ? ` and ${unreadable.length - 1} more` : "";
@@ -42,7 +42,7 @@ const savedClaimSchema = z.object({
   bytes: z.number(),
   /** An ID of the data. It changes when the data is replaced, as when the claim is recreated. */
   origin: z.string().optional(),
-  /** The position of a claim's data when its backup began, as `formatPosition` writes it. Absent before 0.8.0. */
+  /** The position of a claim's data when its backup began, as `formatPosition` writes it, if it had one. */
   position: z.string().optional(),
   /** The board whose repository has the snapshot; undefined for the main repository. */
   board: z.string().optional(),
@@ -57,8 +57,8 @@ const backupSchema = z.object({
   authority: z.string(),
   schedule: z.string(),
   claims: z.array(savedClaimSchema),
-  /** The groups of claims and paths that pods used together, saved or not. Absent in backups of 0.6.0. */
-  groups: z.array(z.array(z.string())).optional(),
+  /** The groups of claims and paths that pods used together, saved or not. */
+  groups: z.array(z.array(z.string())),
   /** The members of `groups` that are not from one moment with the rest, as their boards did not pause together. */
   apart: z.array(z.string()).optional(),
   /** Replaces `timeMs` for ordering, if the clock was behind the time of an earlier backup. */
@@ -67,11 +67,11 @@ const backupSchema = z.object({
   isAfterLeap: z.boolean().optional(),
   /** The time of the state, if it repeats an earlier one because a stolen board could open the repository. */
   stateTimeMs: z.number().optional(),
-  /** The ID of the fleet's CA at the time of the backup, if that was not its first one. Absent before 0.8.0. */
+  /** The ID of the fleet's CA at the time of the backup, if that was not its first one. */
   rekey: z.string().optional(),
   /** The UIDs of the namespaces that existed already, although a wrong clock has dated them later. */
   misdated: z.array(z.string()).optional(),
-  /** `extra` if the run was not due by the clock, as after a request. Absent in backups of 0.8.0 and earlier. */
+  /** `extra` if the run was not due by the clock, as after a request. Absent if the backup does not tell. */
   run: z.enum(["scheduled", "extra"]).optional(),
   /** True if it only completes an earlier run, with the own claims of boards that this has missed. */
   isCatchUp: z.boolean().optional(),
@@ -100,7 +100,7 @@ export function buildClaimTags(owner: BackupOwner, claim: string): string[] {
   return [ownerTag(owner), `claim=${escapeTagValue(claim)}`];
 }
 
-/** Builds the tags of a state snapshot. Paths also get a `holds` tag, or 0.6.0 would remove their snapshots. */
+/** Builds the tags of a state snapshot. Claims and paths alike get a `holds` tag. */
 export function buildStateTags(
   owner: BackupOwner,
   claims: readonly SavedClaim[],
@@ -115,7 +115,7 @@ export function buildStateTags(
     run,
     isCatchUp,
     missed = [],
-  }: Omit<Backup, "id" | "timeMs" | "claims" | keyof BackupOwner> = {},
+  }: Partial<Omit<Backup, "id" | "timeMs" | "claims" | keyof BackupOwner>> = {},
 ): string[] {
   return [
     ownerTag(owner),
@@ -146,7 +146,7 @@ export interface Supplement {
   readonly groups: readonly (readonly string[])[];
 }
 
-/** A supplement lacks the owner's usual tag, or release 0.9.0 would remove it as the rest of an interrupted run. */
+/** A supplement lacks the owner's usual tag, under which it would count as the rest of an interrupted run. */
 export function supplementTag(owner: BackupOwner): string {
   return `supplement-of-${ownerTag(owner)}`;
 }
@@ -267,7 +267,7 @@ const indexClaims = memoize(
 );
 
 const indexGroups = memoize(
-  ({ groups = [] }: Backup) => new Map(groups.flatMap((group) => group.map((key) => [key, group] as const))),
+  ({ groups }: Backup) => new Map(groups.flatMap((group) => group.map((key) => [key, group] as const))),
 );
 
 /** For a board's own claim, this may be the path that had its data before. */
@@ -284,16 +284,11 @@ export function findGroupInBackup(backup: Backup, key: string): readonly string[
   return indexGroups(backup).get(key) ?? [key];
 }
 
-/** Whether the backup has saved these claims and paths in one pause. Up to release 0.8.0, a group was that of one pod. */
+/** Whether the backup has saved these claims and paths in one pause. */
 export function areSavedAtOneMoment(backup: Backup, keys: readonly string[]): boolean {
   const savedAs = keys.map((key) => findSavedClaim(backup, key)?.claim ?? key);
   const group = findGroupInBackup(backup, savedAs[0] ?? "");
-  // A leader of 0.6.0 lists no groups.
-  return (
-    keys.length < 2 ||
-    backup.groups === undefined ||
-    savedAs.every((key) => group.includes(key) && backup.apart?.includes(key) !== true)
-  );
+  return keys.length < 2 || savedAs.every((key) => group.includes(key) && backup.apart?.includes(key) !== true);
 }
 
 export function isOwnedBy(owner: BackupOwner): (backup: Backup) => boolean {
@@ -374,12 +369,14 @@ export function findLastGroupBackup(backups: readonly Backup[], id: string, clai
 export const backupListPath = "/bramble/v1/backups/list";
 export const backupListRequestSchema = z.object({ schedule: z.string().min(1) });
 export const backupListSchema = z.object({
-  /** The ID with which this fleet tags its own backups. Release 0.6.0 does not send it. */
-  authority: z.string().optional(),
+  /** The ID with which this fleet tags its own backups. */
+  authority: z.string(),
   backups: z.array(backupSchema),
   unreadable: z.array(z.string()).optional(),
 });
 export type BackupList = z.infer<typeof backupListSchema>;
+/** Without a fleet or a schedule, no backups are one's own. */
+export type ListedBackups = Omit<BackupList, "authority"> & { readonly authority?: string };
 
 /** POST: the administrator reads a namespace and its objects from a backup. */
 export const backupObjectsPath = "/bramble/v1/backups/objects";

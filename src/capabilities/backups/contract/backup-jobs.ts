@@ -5,8 +5,6 @@
  * A job carries the repository's credentials, so a board has them only while it works for a backup, and only in memory.
  */
 import { z } from "zod";
-import { lacksFeature } from "#api/declared-features.ts";
-import type { Node } from "#api/kinds/node.ts";
 import { encodeJsonLine, readJsonLines } from "#protocol/json-lines.ts";
 import { snapshotListSchema } from "./backup-catalogue.ts";
 
@@ -67,15 +65,12 @@ export type GroupMember = z.infer<typeof groupMemberSchema>;
 export const backupJobSchema = z.discriminatedUnion("type", [
   /** Removes stale locks and lists the snapshots. */
   z.object({ type: z.literal("open"), repository, mayCreate: z.boolean() }),
-  /**
-   * Lists the snapshots without writing. Unreadable snapshots fail the job unless `mayBePartial` is set, because a
-   * leader of 0.6.0 assumes that every list is complete.
-   */
-  z.object({ type: z.literal("list"), repository, timeoutMs: z.number(), mayBePartial: z.boolean().optional() }),
+  /** Lists the snapshots without writing. */
+  z.object({ type: z.literal("list"), repository, timeoutMs: z.number() }),
   /** Lets other boards read the repository on this board's disk, and add to it, until the stream ends. */
   z.object({ type: z.literal("serve"), repository }),
   z.object({ type: z.literal("saveClaim"), repository, ...saving, claim, ...volume, pauseMsMax: z.number() }),
-  /** Saves each member as a snapshot, in one pause. With `needsAll`, any failure ends the job. Since 0.7.0. */
+  /** Saves each member as a snapshot, in one pause. With `needsAll`, any failure ends the job. */
   z.object({
     type: z.literal("saveGroup"),
     repository,
@@ -83,12 +78,12 @@ export const backupJobSchema = z.discriminatedUnion("type", [
     needsAll: z.boolean(),
     /**
      * Other boards save the rest of the application. Before and in its pause, the board writes a byte on channel 2, and the
-     * leader answers with one when all boards have come that far. Release 0.8.0 ignores this.
+     * leader answers with one when all boards have come that far.
      */
     isJoint: z.boolean().optional(),
     pauseMsMax: z.number(),
   }),
-  /** Restores paths. Their current data is kept under a name with the number `aside`. Since 0.7.0. */
+  /** Restores paths. Their current data is kept under a name with the number `aside`. */
   z.object({
     type: z.literal("restorePaths"),
     repository,
@@ -111,7 +106,7 @@ export const backupJobSchema = z.discriminatedUnion("type", [
     keepsNewer: z.boolean().optional(),
     /**
      * Before it replaces the data, the board writes a byte on channel 2, and waits for one. It does not repeat a job that
-     * has put data aside under this number. Release 0.8.0 ignores this.
+     * has put data aside under this number.
      */
     asksFirst: z.boolean().optional(),
   }),
@@ -120,7 +115,7 @@ export const backupJobSchema = z.discriminatedUnion("type", [
   /** Removes snapshots, and the data that no other snapshot needs. */
   z.object({ type: z.literal("forget"), repository, snapshots: z.array(snapshot) }),
   z.object({ type: z.literal("check"), repository, readsAll: z.boolean() }),
-  /** Derives the passwords of these boards' repositories from the main one. Since 0.10.0. */
+  /** Derives the passwords of these boards' repositories from the main one. */
   z.object({ type: z.literal("derivePasswords"), repository, boards: z.array(z.string()) }),
 ]);
 export type BackupJob = z.infer<typeof backupJobSchema>;
@@ -189,9 +184,4 @@ export async function readJobLine(channel: AsyncIterable<Uint8Array>): Promise<u
   let last: unknown;
   for await (const line of readJsonLines(channel, jobLineBytesMax)) last = line;
   return last;
-}
-
-/** Whether the board is too old to save paths, or several claims together. */
-export function isTooOldForGroupBackups(node: Node): boolean {
-  return lacksFeature(node, "GroupBackups");
 }

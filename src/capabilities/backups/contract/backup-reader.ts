@@ -5,8 +5,8 @@ import type { DataInstance } from "#capabilities/volumes/contract/data-instances
 import { parsePosition } from "#capabilities/volumes/contract/position.ts";
 import type { BackupReader } from "#capabilities/volumes/contract/volume-additions.ts";
 import { memoize } from "#lib/memoize.ts";
+import { claimKeyOfFormerFolder } from "#migrations/contract/former-folders.ts";
 import { type BackupSchedule, backupScheduleResource } from "./backup-schedule.ts";
-import { claimKeyOfFormerFolder } from "./former-folder-keys.ts";
 import { pathKey } from "./path-key.ts";
 
 export const backupReader: BackupReader<BackupSchedule> = {

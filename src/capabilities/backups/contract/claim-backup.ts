@@ -9,8 +9,8 @@ import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
 import { boardLabel } from "#api/volume-names.ts";
 import { type BoardPath, findManualVolumePaths } from "#capabilities/volumes/contract/host-paths.ts";
 import { asideOfAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
+import { formerFolderOfClaim } from "#migrations/contract/former-folders.ts";
 import type { BackedUpSource, BackupSchedule, BackupScheduleSpec } from "./backup-schedule.ts";
-import { listsFormerFolder } from "./former-folder-keys.ts";
 import { findListedRoot } from "./path-key.ts";
 import { statusEntriesByKey } from "./source-entries.ts";
 
@@ -77,4 +77,10 @@ function newestBackupTime(
     return sharesDisk ? [] : (entryIn(status)?.time ?? []);
   });
   return times.sort().at(-1);
+}
+
+/** Whether the schedule's `hostPaths` list the folder that the claim has taken over. That asks for a backup of its data. */
+export function listsFormerFolder({ hostPaths }: BackupScheduleSpec, claim: PersistentVolumeClaim): boolean {
+  const folder = formerFolderOfClaim(claim);
+  return folder !== undefined && findListedRoot(hostPaths, folder) !== undefined;
 }

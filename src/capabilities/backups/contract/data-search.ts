@@ -38,9 +38,12 @@ export function hasSearchReason(claim: PersistentVolumeClaim, ...reasons: readon
   return reasons.some((reason) => reason === findSearchCondition(claim)?.reason);
 }
 
-/** Whether the search has taken longer than it should, and its condition names the boards that it waits for. */
+/**
+ * Whether the search has taken longer than it should, and its condition names the boards that it waits for. The leader sets
+ * `lastProbeTime` when it first writes the condition, which during the first wait it does only for late boards.
+ */
 export function hasLateBoards(claim: PersistentVolumeClaim): boolean {
-  return hasSearchReason(claim, ...firstWaits) && findSearchCondition(claim)?.message !== waitingMessage;
+  return hasSearchReason(claim, ...firstWaits) && findSearchCondition(claim)?.lastProbeTime !== undefined;
 }
 
 export function buildSearchCondition(reason: SearchReason, message: string) {

@@ -3,13 +3,8 @@ import { z } from "zod";
 import { apiPath } from "#api/api-path.ts";
 import type { KubeApi } from "#dashboard/link/kube-api.ts";
 import { type Answer, useAnswer } from "#dashboard/parts/use-answer.tsx";
-import { connection, session } from "#dashboard/store.ts";
-import {
-  backupListPath,
-  backupListSchema,
-  describeUnreadableSnapshots,
-  toAuthorityId,
-} from "../contract/backup-catalogue.ts";
+import { connection } from "#dashboard/store.ts";
+import { backupListPath, backupListSchema, describeUnreadableSnapshots } from "../contract/backup-catalogue.ts";
 import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
 import type { ScheduleBackups } from "../contract/restore/choose-restore.ts";
 
@@ -42,7 +37,7 @@ export function useScheduleBackups(schedule: BackupSchedule, attempts = 0): Answ
       timeoutMs: listMsMax,
     } as const;
     const list = backupListSchema.parse((await api.request(request)).body);
-    const { backups, authority = toAuthorityId(session.value?.facts.caSha256 ?? "") } = list;
+    const { backups, authority } = list;
     return { schedule, backups, authority, unreadable: describeUnreadableSnapshots(list) };
   };
   const isLive = connection.value.type === "live";

@@ -75,7 +75,7 @@ export class BoardRepositories {
 
   async #prune(owner: BackupOwner, board: string, needed: ReadonlySet<string>): Promise<void> {
     using own = await this.#session.ofBoard(board);
-    const list = (await this.#open(own)) ?? { snapshots: [] };
+    const list = (await this.#open(own)) ?? { snapshots: [], unreadable: [] };
     const unreadable = describeUnreadableSnapshots(list);
     if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
     const ids = list.snapshots.filter(({ tags }) => tags?.includes(ownerTag(owner))).map(({ id }) => shortId(id));

@@ -677,16 +677,6 @@ describe("claims that pods use together", () => {
     expect(parseBackups(boards.snapshots)[0]?.groups).toEqual([["default/a", "default/c", "default/d"]]);
   });
 
-  it("are saved one by one on a board of 0.6.0, which gets no path", async () => {
-    const nodeInfo = { kubeletVersion: "v1.34.0+bramble.0.6.0" };
-    await send("POST", "/api/v1/nodes", { metadata: { name: "b2" } });
-    await send("PATCH", "/api/v1/nodes/b2/status", { status: { nodeInfo } });
-    await createPod("third", "b2", [{ hostPath: { path: "/srv/x" } }]);
-    await createSchedule({ hostPaths: ["/srv"] });
-    expect(saves()).toEqual(["a", "c", "d", "b"]);
-    expect(await message()).toContain("the path b2:/srv/x was not saved: board b2 has a release that saves no paths");
-  });
-
   it("keep their last whole moment, and repeated runs save all of them or none", async () => {
     await createSchedule({ keep: { last: 1 } });
     boards.files.set("a", 0);

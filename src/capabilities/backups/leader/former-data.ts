@@ -32,7 +32,7 @@ export function findBackupsOfFormerData(
   const present = claim === undefined ? newest && findSavedClaim(newest, key)?.origin : claimDataId(claim);
   const { annotations, creationTimestamp } = claim?.metadata ?? {};
   const beganMs = parseTime(annotations?.[startedEmptyAnnotation] ?? creationTimestamp ?? "") ?? 0;
-  // Backups of release 0.6.0 record no origin, so their time decides which data they have.
+  // If a backup records no origin, its time decides which data it has.
   const dataIdInBackup = (backup: Backup) =>
     findSavedClaim(backup, key)?.origin ?? (backup.timeMs < beganMs ? "" : present);
   const positionIn = (backup: Backup) => parsePosition(findSavedClaim(backup, key)?.position ?? "");

@@ -12,7 +12,7 @@ import {
   findLastClaimBackup,
   type SavedClaim,
 } from "../contract/backup-catalogue.ts";
-import { BackupError, isTooOldForGroupBackups } from "../contract/backup-jobs.ts";
+import { BackupError } from "../contract/backup-jobs.ts";
 import type { BackedUpSource, BackupSchedule } from "../contract/backup-schedule.ts";
 import type { Entries } from "../contract/source-entries.ts";
 import { explainLeftOut, ownBoardOfflineError } from "./own-boards.ts";
@@ -90,7 +90,7 @@ export class GroupSaver {
   }
 
   #saveOnBoards(group: readonly Source[], signal?: AbortSignal): Promise<GroupOutcome> {
-    const { session, schedule, scope, owner, startMs, nodes, known, ownBoards } = this.#context;
+    const { session, schedule, scope, owner, startMs, known, ownBoards } = this.#context;
     const { spec, metadata } = schedule;
     const members = group.map((source) => {
       const parent = this.#findNewest(source.key)?.saved;
@@ -105,20 +105,14 @@ export class GroupSaver {
     const allowsEmptyPaths = metadata.annotations?.[copyEmptyAnnotation] === "true";
     const parts = Array.from(
       Map.groupBy(members, ({ source }) => source.board ?? ""),
-      ([board, own]): GroupSave => {
-        const node = nodes.get(board);
-        const isOlderBoard = node !== undefined && isTooOldForGroupBackups(node);
-        const due = needsAll && isOlderBoard ? own.filter((member) => failed.includes(member)) : own;
-        return {
-          spec,
-          members: due,
-          needsAll,
-          isOlderBoard,
-          allowsEmptyPaths,
-          hasOwnRepository: ownBoards.has(board),
-          signal,
-        };
-      },
+      ([board, own]): GroupSave => ({
+        spec,
+        members: own,
+        needsAll,
+        allowsEmptyPaths,
+        hasOwnRepository: ownBoards.has(board),
+        signal,
+      }),
     );
     return saveOnBoards(session, parts);
   }

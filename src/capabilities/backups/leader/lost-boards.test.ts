@@ -42,7 +42,7 @@ const objects = {
   schedules: [objectOf("BackupSchedule", "nightly", { spec: { repository: "/mnt/old", board: "lost" } })],
 };
 const fleet: NewFleet = {
-  backup: { id: "0000000a", timeMs: 0, fleet: "home", authority: "ca", schedule: "nightly", claims: [] },
+  backup: { id: "0000000a", timeMs: 0, fleet: "home", authority: "ca", schedule: "nightly", claims: [], groups: [] },
   backups: [],
   node: "new",
   repository: "/mnt/new",

@@ -16,6 +16,7 @@ import { getCopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
 import type { BoardPath } from "#capabilities/volumes/contract/host-paths.ts";
 import { formatPosition } from "#capabilities/volumes/contract/position.ts";
 import { objectKey } from "#client/object-cache.ts";
+import { claimKeyOfFormerFolder } from "#migrations/contract/former-folders.ts";
 import {
   type Backup,
   findLastGroupBackup,
@@ -33,7 +34,6 @@ import {
 } from "../contract/backup-schedule.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import { beginSearch, type FirstSearchReason } from "../contract/data-search.ts";
-import { claimKeyOfFormerFolder } from "../contract/former-folder-keys.ts";
 import { parsePathKey, pathKey } from "../contract/path-key.ts";
 import { describeNewerBackup } from "../contract/restore/newer-backup.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";

@@ -12,7 +12,7 @@ import {
   removedReason,
   unfinishedReason,
 } from "../contract/backup-schedule.ts";
-import { listsFormerFolder } from "../contract/former-folder-keys.ts";
+import { listsFormerFolder } from "../contract/claim-backup.ts";
 import { findListedRoot } from "../contract/path-key.ts";
 import type { Entries } from "../contract/source-entries.ts";
 import { awaitsCatchUp, isFailure } from "./plan.ts";

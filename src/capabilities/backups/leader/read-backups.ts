@@ -29,7 +29,7 @@ export function listBackups(sources: OperationSources, body: unknown) {
     const { snapshots, unreadable } = await session.list(listMsMax).catch((thrown: unknown): SnapshotList => {
       // The first backup creates the repository. After that, a missing repository is a fault.
       const isMissing = thrown instanceof BackupError && thrown.reason === "RepositoryMissing";
-      if (isMissing && status.lastBackup === undefined) return { snapshots: [] };
+      if (isMissing && status.lastBackup === undefined) return { snapshots: [], unreadable: [] };
       throw thrown;
     });
     return { authority: toAuthorityId(await sources.foundingCaSha256()), backups: parseBackups(snapshots), unreadable };

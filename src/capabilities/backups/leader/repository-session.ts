@@ -9,6 +9,7 @@ import type { ApiClient } from "#client/api-client.ts";
 import { Lazy } from "#lib/lazy.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { ownValue } from "#lib/own-value.ts";
+import { partialList } from "#previous-release/contract/partial-list.ts";
 import { type SnapshotList, shortId } from "../contract/backup-catalogue.ts";
 import { type CredentialKey, readCredentials } from "../contract/backup-credentials.ts";
 import {
@@ -132,7 +133,7 @@ export class RepositorySession implements Disposable {
   }
 
   async list(timeoutMs: number): Promise<SnapshotList> {
-    return (await this.runOnRepositoryBoard({ type: "list", timeoutMs, mayBePartial: true })).result;
+    return (await this.runOnRepositoryBoard({ type: "list", timeoutMs, ...partialList })).result;
   }
 
   [Symbol.dispose](): void {
@@ -145,7 +146,7 @@ export class RepositorySession implements Disposable {
     } catch (thrown) {
       if (!(thrown instanceof BackupError && thrown.reason === "BoardFailed")) throw thrown;
       const problem = `${this.repositoryBoard} cannot open the boards' repositories (${toOneLine(thrown.message, 200)})`;
-      throw new BackupError(thrown.reason, `${problem}: run \`bramble upgrade\` if it has an earlier release`);
+      throw new BackupError(thrown.reason, `${problem}: check with \`bramble status\` that its upgrade has finished`);
     }
   }
 

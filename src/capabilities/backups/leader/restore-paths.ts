@@ -1,6 +1,5 @@
 /** Restores paths of a board from a backup, and then restarts their pods. */
 
-import { nodeResource } from "#api/kinds/node.ts";
 import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { formatTime } from "#api/meta/time.ts";
@@ -10,7 +9,7 @@ import { objectKey } from "#client/object-cache.ts";
 import { isNotFound } from "#client/refusal.ts";
 import { isWithin } from "#lib/is-within.ts";
 import { describeUnreadableSnapshots, findSavedClaim, parseBackups } from "../contract/backup-catalogue.ts";
-import { BackupError, isTooOldForGroupBackups } from "../contract/backup-jobs.ts";
+import { BackupError } from "../contract/backup-jobs.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { findListedRoot, pathKey } from "../contract/path-key.ts";
 import type { PathRestoreRequest } from "../contract/path-restore.ts";
@@ -50,12 +49,6 @@ async function runPathRestore(
 ): Promise<string> {
   const { schedule, board, to } = order;
   const { spec } = schedule;
-  const node = await client.find(nodeResource, { name: to }, signal);
-  if (node !== undefined && isTooOldForGroupBackups(node))
-    throw new BackupError(
-      "BoardTooOld",
-      `board ${to} has a release that cannot restore paths: run \`bramble upgrade\``,
-    );
   using session = await RepositorySession.open(client, ports, schedule, signal);
   const list = await session.list(listMsMax);
   const backup = parseBackups(list.snapshots).find(({ id }) => id === order.backup);

@@ -93,7 +93,6 @@ it("removes first passes, and nothing of other programs, schedules, or an earlie
     timeZone: () => 0,
   };
   expect(planRemoval({ snapshots, unreadable: [] }, retention).snapshots).toEqual([shortId(firstPass?.id ?? "")]);
-  // The state of that run may be the unreadable snapshot, or one that a board of 0.6.0 has left out.
+  // The state of that run may be the unreadable snapshot.
   expect(planRemoval({ snapshots, unreadable: ["0000000a"] }, retention).snapshots).toEqual([]);
-  expect(planRemoval({ snapshots }, retention).snapshots).toEqual([]);
 });

@@ -52,7 +52,7 @@ export interface Removal {
  * unreadable, because it may be a backup that refers to other snapshots.
  */
 export function planRemoval({ snapshots, unreadable }: SnapshotList, retention: Retention): Removal {
-  if (unreadable !== undefined && unreadable.length > 0) return { snapshots: [], shortened: [] };
+  if (unreadable.length > 0) return { snapshots: [], shortened: [] };
   const { owner } = retention;
   const all = parseBackups(snapshots);
   const own = all.filter(isOwnedBy(owner));
@@ -62,10 +62,7 @@ export function planRemoval({ snapshots, unreadable }: SnapshotList, retention: 
       .filter(({ id }) => kept.has(id))
       .flatMap(({ id, claims }) => [id, ...claims.flatMap(({ snapshot, board }) => (board ? [] : snapshot))]),
   );
-  // If the list may be incomplete, delete only snapshots of known backups. They have the same time as their backup.
-  const isAccountedFor = (time: string) =>
-    unreadable !== undefined || own.some(({ timeMs }) => timeMs === Date.parse(time));
-  const tagged = (tag: string) => snapshots.filter(({ tags, time }) => tags?.includes(tag) && isAccountedFor(time));
+  const tagged = (tag: string) => snapshots.filter(({ tags }) => tags?.includes(tag));
   const supplements = Map.groupBy(tagged(supplementTag(owner)), (snapshot) => parseSupplement(snapshot)?.backup);
   const removals = Array.from(supplements, ([backup = "", same]) => shortenSupplement(same, kept.get(backup)));
   return {
@@ -112,7 +109,7 @@ function findKeptKeys(all: readonly Backup[], own: readonly Backup[], retention:
     const doubtful = backup.claims.filter(({ board = "" }) => damagedBoards.includes(board));
     if (doubtful.length > 0) keep(backup, keysOf(doubtful));
   }
-  const groups = new Map(own.flatMap(({ groups = [] }) => groups).map((group) => [group.join(), group]));
+  const groups = new Map(own.flatMap(({ groups }) => groups).map((group) => [group.join(), group]));
   const chosenGroups = Array.from(groups.values(), (group) => group.filter((key) => chosen.has(key)));
   const histories = [...retention.claims.map((claim) => [claim]), ...chosenGroups]
     .filter((keys) => keys.length > 0)
@@ -170,7 +167,7 @@ function backupsToKeep(history: readonly Backup[], retention: Retention): Backup
   const { last } = retention.keep;
   const regular = history.filter(({ run }) => run !== "extra");
   const unknown = regular.filter(({ run }) => run === undefined);
-  // Any backup of an earlier release may be its only scheduled one, so they stay until all have successors.
+  // A backup that does not tell its run may be the only scheduled one, so those stay until all have successors.
   const areReplaced = regular.length - unknown.length >= last;
   return [
     ...applyRules(history, retention),

@@ -34,8 +34,6 @@ export interface GroupSave {
   readonly members: readonly SourceSave[];
   /** Nothing is saved, and no pod is paused, unless all members can be saved. */
   readonly needsAll: boolean;
-  /** The board runs release 0.6.0: it saves each claim separately, and no paths. */
-  readonly isOlderBoard: boolean;
   /** True if empty paths may be saved. The schedule's `copyEmptyAnnotation` sets it: paths have no annotations. */
   readonly allowsEmptyPaths: boolean;
   /** The board saves into its own repository. */
@@ -65,42 +63,32 @@ export async function saveGroup(session: RepositorySession, order: GroupSave): P
     else ready.push({ ...each, member });
   }
   if (order.needsAll && outcomes.size > 0) return outcomes;
-  for (const batch of order.isOlderBoard ? ready.map((each) => [each]) : [ready]) {
-    const board = batch[0]?.source.board;
-    if (board === undefined) continue;
-    const members = batch.map(({ member }) => member);
-    const result = await runSaveJob(session, board, members, order);
-    for (const [index, each] of batch.entries()) {
-      const { source } = each;
-      const outcome = result.members[index];
-      if (outcome?.type === "failed") outcomes.set(source.key, addAdviceToError(each, outcome));
-      if (outcome?.type !== "saved") continue;
-      const { snapshot, files, bytes, position } = outcome;
-      const origin = source.type === "claim" ? claimDataId(source.claim) : outcome.origin;
-      outcomes.set(source.key, {
-        saved: {
-          claim: source.key,
-          snapshot,
-          files,
-          bytes,
-          origin,
-          position,
-          ...(order.hasOwnRepository && { board }),
-        },
-        pausedMs: result.pausedMs,
-        hasMet: result.hasMet === true,
-      });
-    }
+  const board = ready[0]?.source.board;
+  if (board === undefined) return outcomes;
+  const members = ready.map(({ member }) => member);
+  const result = await runSaveJob(session, board, members, order);
+  for (const [index, each] of ready.entries()) {
+    const { source } = each;
+    const outcome = result.members[index];
+    if (outcome?.type === "failed") outcomes.set(source.key, addAdviceToError(each, outcome));
+    if (outcome?.type !== "saved") continue;
+    const { snapshot, files, bytes, position } = outcome;
+    const origin = source.type === "claim" ? claimDataId(source.claim) : outcome.origin;
+    outcomes.set(source.key, {
+      saved: { claim: source.key, snapshot, files, bytes, origin, position, ...(order.hasOwnRepository && { board }) },
+      pausedMs: result.pausedMs,
+      hasMet: result.hasMet === true,
+    });
   }
   return outcomes;
 }
 
-/** Runs the save job on a board. A single claim uses `saveClaim`, which every release supports. */
+/** Runs the save job on a board. */
 async function runSaveJob(
   main: RepositorySession,
   board: string,
   wanted: GroupMember[],
-  { spec, needsAll, meet, isOlderBoard, hasOwnRepository, signal }: GroupSave,
+  { spec, needsAll, meet, hasOwnRepository, signal }: GroupSave,
 ): Promise<JobResult<"saveGroup">> {
   const pauseMsMax = spec.maxPauseSeconds * 1_000;
   try {
@@ -112,7 +100,7 @@ async function runSaveJob(
       present?.has(each.parent ?? "") === false ? { ...each, parent: null } : each,
     );
     const [first] = members;
-    if (meet !== undefined && !isOlderBoard)
+    if (meet !== undefined)
       return await session.runJob(board, { type: "saveGroup", members, needsAll, pauseMsMax, isJoint: true }, meet);
     if (members.length > 1 || first?.type !== "claim")
       return await session.runJob(board, { type: "saveGroup", members, needsAll, pauseMsMax });
@@ -161,12 +149,7 @@ function claimJobFields(source: ClaimSource) {
   return { type: "claim" as const, claim: namespacedClaimName(source), volume: volume.metadata.name, path };
 }
 
-function pathJobFields({ board, path, root, claim }: PathSource, { spec, isOlderBoard }: GroupSave) {
-  if (isOlderBoard)
-    return new BackupError(
-      "BoardTooOld",
-      `board ${board} has a release that saves no paths: to back up hostPaths, run \`bramble upgrade\``,
-    );
+function pathJobFields({ board, path, root, claim }: PathSource, { spec }: GroupSave) {
   if (board === spec.board && isWithin(spec.repository, path))
     return new BackupError("HasRepository", "it contains the repository: move that, or add the path to spec.exclude");
   return { type: "path" as const, path, root, claim };

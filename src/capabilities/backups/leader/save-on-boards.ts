@@ -10,7 +10,7 @@ export interface GroupOutcome {
   readonly whyApart?: string | undefined;
 }
 
-/** `parts` has one order for each board. A board that fails or is too old lets the others go on without it. */
+/** `parts` has one order for each board. A board that fails or is late lets the others go on without it. */
 export async function saveOnBoards(session: RepositorySession, parts: readonly GroupSave[]): Promise<GroupOutcome> {
   const [first] = parts;
   if (first === undefined) return { outcomes: new Map() };
@@ -41,7 +41,7 @@ function explainApart(parts: readonly GroupSave[], outcomes: GroupOutcome["outco
     if (outcome === undefined || outcome instanceof BackupError) return `${source.key} was not saved`;
     if (parts[0]?.spec.maxPauseSeconds === 0) return "spec.maxPauseSeconds is 0";
     if (!outcome.hasMet)
-      return `${source.board} did not pause together with the other boards: run \`bramble upgrade\` if it has an earlier release, or raise spec.maxPauseSeconds`;
+      return `${source.board} did not pause together with the other boards: raise spec.maxPauseSeconds`;
   }
   return undefined;
 }

@@ -39,8 +39,8 @@ let ending: AbortController;
 let benches: VolumeBench[];
 let pauses: string[];
 let jobs: { readonly node: string; readonly job: BackupJob }[];
-/** This board drops the field that release 0.8.0 does not know. */
-let olderBoard: string | undefined;
+/** This board saves without waiting for the other. */
+let loneBoard: string | undefined;
 
 async function create(path: string, object: object): Promise<void> {
   const { status, body } = await api.send("POST", path, JSON.parse(JSON.stringify(object)));
@@ -100,7 +100,7 @@ async function open(node: string, request: StreamRequest): Promise<BoardStream> 
   return Object.assign(voter, {
     write(channel: 0, bytes: Uint8Array) {
       if (channel === 0) jobs.push({ node, job: backupJobSchema.parse(JSON.parse(Buffer.from(bytes).toString())) });
-      return write(channel, node === olderBoard ? withoutField(bytes) : bytes);
+      return write(channel, node === loneBoard ? withoutField(bytes) : bytes);
     },
   });
 }
@@ -132,7 +132,7 @@ beforeEach(async () => {
   benches = [];
   pauses = [];
   jobs = [];
-  olderBoard = undefined;
+  loneBoard = undefined;
   for (const number of [1, 2]) await addBoard(number);
   const client = new ApiClient(api.api.asTransport(administrator));
   const environment = { clock: api.clock, random: seededRandom(1), log: silentLogger };
@@ -163,12 +163,16 @@ it("no board resumes its writers before the other has paused", slowly, async () 
   expect([backup.groups, areSavedAtOneMoment(backup, keys)]).toEqual([[keys], true]);
 });
 
-it("with a board of 0.8.0, both claims are saved, and the backup says that they are apart", slowly, async () => {
-  olderBoard = "b2";
-  const { backup, message } = await backUp();
-  expect(message).toContain("not from one moment with the rest of its application, because b2 did not pause");
-  expect([backup.claims.length, backup.groups, areSavedAtOneMoment(backup, keys)]).toEqual([2, [keys], false]);
-});
+it(
+  "with a board that pauses alone, both claims are saved, and the backup says that they are apart",
+  slowly,
+  async () => {
+    loneBoard = "b2";
+    const { backup, message } = await backUp();
+    expect(message).toContain("not from one moment with the rest of its application, because b2 did not pause");
+    expect([backup.claims.length, backup.groups, areSavedAtOneMoment(backup, keys)]).toEqual([2, [keys], false]);
+  },
+);
 
 it("while a board is away, the other claim is saved, and says so", slowly, async () => {
   boards.delete("b2");

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { readUserFile } from "#lib/read-user-file.ts";
 import type { RepositoryOptions } from "../cli/backup-actions.ts";
-import { type BackupList, parseBackups } from "../contract/backup-catalogue.ts";
+import { type ListedBackups, parseBackups } from "../contract/backup-catalogue.ts";
 import { type CredentialKey, readCredentials } from "../contract/backup-credentials.ts";
 import { listSnapshots } from "./restic/repository-work.ts";
 import { Restic } from "./restic/restic.ts";
@@ -33,7 +33,7 @@ export async function openRepository(options: RepositoryOptions, signal: AbortSi
   return Restic.open({ address, place: address, allowSystemDisk: true, credentials }, "command", signal);
 }
 
-export async function listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<BackupList> {
+export async function listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<ListedBackups> {
   await using restic = await openRepository(options, signal);
   const { snapshots, unreadable } = await listSnapshots(restic);
   return { backups: parseBackups(snapshots), unreadable };

@@ -8,7 +8,6 @@ import type { BoardPartContext } from "#platform/board/board-part.ts";
 import { readLargeFile, withFreedBuffers } from "#platform/host/large-files.ts";
 import { certificateSha256 } from "#platform/pki/fingerprint.ts";
 import type { BoardStream } from "#protocol/board-stream.ts";
-import { describeUnreadableSnapshots } from "../contract/backup-catalogue.ts";
 import {
   BackupError,
   type BackupJob,
@@ -113,12 +112,8 @@ async function executeJob(
   switch (job.type) {
     case "open":
       return await openRepository(restic, job.mayCreate);
-    case "list": {
-      const list = await listSnapshots(restic, job.timeoutMs);
-      const problem = job.mayBePartial === true ? undefined : describeUnreadableSnapshots(list);
-      if (problem !== undefined) throw new BackupError("SnapshotUnreadable", problem);
-      return list;
-    }
+    case "list":
+      return await listSnapshots(restic, job.timeoutMs);
     case "saveClaim":
       return await saveClaim(restic, job, board.volumes);
     case "saveGroup":

@@ -4,8 +4,8 @@
  * Little-endian: the number of messages (4 bytes), the length of the state (2), the state as a JSON array, and the
  * messages. Each message has a header of 23 bytes, followed by its prefix, topic, properties (JSON) and payload. A parked
  * message has its number (8) and its cause (1) behind the header. Several messages are followed by a checksum (4) of each.
- * Release 0.7.0 has no parked messages, and ignores the checksums.
  */
+import { isStateWithoutMarks } from "#migrations/contract/bridge-queues.ts";
 import { type DropCounts, noDrops } from "#protocol/telemetry/bridge-figures.ts";
 import type { Arrival } from "./arrival-clock.ts";
 import type { BridgeMessage, MessageProperties } from "./forwarder.ts";
@@ -40,8 +40,6 @@ export type Parking = Required<Pick<StoredMessage, "number" | "cause">>;
 
 /** The order of the counts on disk. */
 const dropOrder = ["size", "age", "refused", "damaged", "notStored", "looped", "commands"] as const;
-/** Release 0.7.0 writes all numbers of the state. Later ones leave out the zeros at its end, and never write this many. */
-const earlierStateLength = 4 + dropOrder.length;
 const groupHeaderBytes = 6;
 const recordHeaderBytes = 23;
 const parkingBytes = 9;
@@ -141,9 +139,9 @@ export function decodeState(group: Buffer): QueueState {
   return { cursor, numberOffset, usesMemory: usesMemory === 1, delivered, dropped };
 }
 
-/** Whether a release has written the group that does not know of parked messages. */
-export function isOfEarlierRelease(group: Buffer): boolean {
-  return readStateNumbers(group).length === earlierStateLength;
+/** Whether messages were sent up to this write without the marks that order retained ones. */
+export function lacksRetainedMarks(group: Buffer): boolean {
+  return isStateWithoutMarks(readStateNumbers(group));
 }
 
 /** `end` is the position after the group's last message. */
@@ -162,7 +160,7 @@ export function decodeMessages(group: Buffer, end: number): StoredMessage[] {
 function encodeState({ cursor, numberOffset, usesMemory, delivered, dropped }: QueueState): string {
   const numbers = [cursor, numberOffset, Number(usesMemory), delivered, ...dropOrder.map((reason) => dropped[reason])];
   while (numbers.at(-1) === 0) numbers.pop();
-  if (numbers.length === earlierStateLength) numbers.push(0);
+  if (isStateWithoutMarks(numbers)) numbers.push(0);
   return JSON.stringify(numbers);
 }
 

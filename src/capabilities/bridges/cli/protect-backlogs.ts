@@ -1,5 +1,3 @@
-/** Keeps commands that remove a board, or delete its data, from losing unsent messages unnoticed. */
-import { ApiError } from "#api/api-error.ts";
 import type { CliContext, FleetConnection } from "#cli/cli-actions.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { describeBacklog } from "#protocol/telemetry/data-losses.ts";
@@ -13,9 +11,7 @@ export async function checkBacklogsBeforeRemoval(
   io: Pick<CliContext, "err">,
 ): Promise<void> {
   const { bridges = [] } = await readOverview(fleet).catch((thrown: unknown) => {
-    // Voters of earlier releases have neither an overview nor bridges.
-    if (!(thrown instanceof ApiError && thrown.reason === "NotFound"))
-      io.err(`Warning: cannot check ${board} for unsent messages: ${messageOf(thrown)}\n`);
+    io.err(`Warning: cannot check ${board} for unsent messages: ${messageOf(thrown)}\n`);
     return { bridges: [] };
   });
   const entries = bridges.filter(({ node }) => node === board);

@@ -1,6 +1,5 @@
 /** `bramble volume trash restore` for the backlog of a deleted MqttBridge. */
 import { ApiError } from "#api/api-error.ts";
-import { firstReleases, lacksFeature } from "#api/declared-features.ts";
 import { namespaceResource } from "#api/kinds/namespace.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { objectPath } from "#api/resource-path.ts";
@@ -44,10 +43,6 @@ export async function restoreBacklog(
   const former = parseBridgeId(backlog.name);
   const { namespace = former.namespace, as: name = former.name } = choice;
   await requireReady(session, board);
-  if (lacksFeature(await read(session, nodeResource, board), "BacklogRestores"))
-    throw new UsageError(
-      `${board} needs release ${firstReleases.BacklogRestores} or newer to give a backlog to a bridge: run \`bramble upgrade\` first`,
-    );
   if ((await find(session, mqttBridgeResource, name, namespace)) === undefined)
     throw new UsageError(
       `${id} is a backlog, and the namespace ${namespace} has no MqttBridge ${name} that could send it: create the bridge and run this again, or choose another one with -n and --as`,

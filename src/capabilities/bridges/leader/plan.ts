@@ -1,6 +1,5 @@
 /** Plans the Service and the status of a bridge. Pure. */
 
-import { firstReleases, lacksFeature } from "#api/declared-features.ts";
 import type { Node } from "#api/kinds/node.ts";
 import type { Service } from "#api/kinds/service.ts";
 import { withCondition } from "#api/meta/condition.ts";
@@ -11,8 +10,6 @@ import { bridgePort } from "../contract/bridge-order.ts";
 import { type CheckedDestination, type MqttBridge, readyCondition } from "../contract/mqtt-bridge.ts";
 import { listBoardStatuses } from "./board-statuses.ts";
 import { namespaceBridgesMax } from "./namespace-limit.ts";
-
-const namesMax = 5;
 
 export function isServiceOfBridge(service: Service | undefined, { metadata }: MqttBridge): boolean {
   return service !== undefined && controllerOf(service)?.uid === metadata.uid;
@@ -96,15 +93,6 @@ function findBridgeProblem(bridge: MqttBridge, facts: BridgeFacts): { reason: st
   if (!isServiceOfBridge(service, bridge)) {
     const message = `pods cannot reach the bridge, because the Service ${metadata.name} exists already: delete that Service, or give the bridge another name`;
     return { reason: "NameTaken", message };
-  }
-  const older = facts.boards.filter((board) => {
-    const node = facts.findNode(board);
-    return node !== undefined && lacksFeature(node, "MqttBridges");
-  });
-  if (older.length > 0) {
-    const names = older.toSorted().slice(0, namesMax).join(", ") + (older.length > namesMax ? " and others" : "");
-    const message = `pods on ${names} cannot connect, because bridges need release ${firstReleases.MqttBridges} or newer: upgrade these boards`;
-    return { reason: "OlderBoards", message };
   }
   if (destination.refusal !== undefined) return { reason: "DestinationForbidden", message: destination.refusal };
   if (!facts.isSecretMissing) return undefined;

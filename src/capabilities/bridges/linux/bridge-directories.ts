@@ -20,7 +20,7 @@ const recordSchema = z.object({
   port: z.int().min(1).max(65_535).optional(),
   /** Set while the bridge does not run, and has no backlog. */
   isIdle: z.boolean().optional(),
-  /** Set with `isIdle`. Release 0.7.0 leaves it out, because it sees neither parked nor restored messages. */
+  /** Without this, `isIdle` says nothing about parked or restored messages. */
   hasNoParked: z.boolean().optional(),
 });
 export type BridgeRecord = z.infer<typeof recordSchema>;

@@ -2,13 +2,13 @@
 
 import { z } from "zod";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
-import { readFormerFolder } from "#api/rules/volumes/former-folders.ts";
 import {
   formatPerBoardVolumes,
   perBoardClaimsAnnotation,
   readPerBoardVolumes,
 } from "#api/rules/volumes/per-board-claims.ts";
 import { isWorkloadActive } from "#api/rules/workload-state.ts";
+import { readFormerFolder } from "#migrations/contract/former-folders.ts";
 import { appNameLabel, projectLabel } from "./annotations.ts";
 
 /** The workload kinds, with their API versions, that are listed to find out which project uses which data. */

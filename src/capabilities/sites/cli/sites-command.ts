@@ -30,8 +30,7 @@ export const sitesCommands: CommandSet = {
 async function printSites({ api }: FleetConnection, { output }: SitesFlags, io: CliContext): Promise<void> {
   const answer = successBody(await api.request({ method: "GET", path: overviewPath }));
   const { sites, applications } = overviewSchema.parse(answer);
-  if (sites === undefined)
-    throw new UsageError("the voter that answered has an earlier release without sites: see `bramble upgrade --help`");
+  if (sites === undefined) throw new UsageError("sites span namespaces: this needs the right to view the whole fleet");
   if (output === "json") return io.out(`${JSON.stringify(sites, null, 2)}\n`);
   io.out(formatSites(sites, io.nowMs()));
   const rows = listApplicationRows(sites, applications);

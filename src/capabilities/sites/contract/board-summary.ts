@@ -24,8 +24,7 @@ export const boardSummarySchema = z.object({
   /** The reasons of the board's faults. */
   faults: z.array(z.string()),
   pods: z.array(podSummarySchema),
-  /** Boards of earlier releases have no BoardJobs. */
-  jobs: z.array(boardJobSummarySchema).optional(),
+  jobs: z.array(boardJobSummarySchema),
 });
 export type BoardSummary = z.infer<typeof boardSummarySchema>;
 

@@ -56,6 +56,6 @@ async function readAll(chunks: AsyncIterable<Buffer>): Promise<Buffer> {
 }
 
 function describeFailure(error: unknown): string {
-  if (hasErrorCode(error, "ECONNREFUSED")) return "is on, but its bramble is stopped or of an older release";
+  if (hasErrorCode(error, "ECONNREFUSED")) return "is on, but its bramble is stopped";
   return `does not answer: ${messageOf(error)}`;
 }

@@ -71,7 +71,7 @@ it("bramble status shows the boards, applications and BoardJobs of the site whil
     BOARD   STATE
     b1      answers
     b2      answers (this board)
-    b3      is on, but its bramble is stopped or of an older release
+    b3      is on, but its bramble is stopped
 
     NAMESPACE   APPLICATION        READY   BOARDS   ADDRESS   NOTE
     default     daemonset/sensor   1/2     b1,b2              ErrImagePull on b2

@@ -1,7 +1,4 @@
-/**
- * The texts that stand in a pod's own manifest, where people put passwords as well as settings. Releases up to 0.7.0 also
- * wrote values of a Compose project's `.env` there.
- */
+/** The texts that stand in a pod's own manifest, where people put passwords as well as settings. */
 import type { Container } from "#api/kinds/container.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import { contentVersion } from "#lib/content-version.ts";

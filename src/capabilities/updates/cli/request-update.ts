@@ -12,7 +12,6 @@ import { listImages } from "../contract/workload-images.ts";
 
 /** Long enough for an election. */
 const answerMsMax = 60_000;
-const olderVoterRemedy = "If a voter has an earlier release, run `bramble upgrade` first";
 
 /** Throws `UsageError` if the update needs a person. The request then stays, as it does when the command is closed. */
 export async function requestUpdate(
@@ -36,10 +35,10 @@ export async function requestUpdate(
     );
     if (isTaken) return true;
     if (!sameJson(spec.request, request))
-      throw new UsageError(`the fleet has dropped the request: see \`bramble image updates\`. ${olderVoterRemedy}`);
+      throw new UsageError("the fleet has dropped the request: see `bramble image updates`");
     const { request: answered, waits, command } = status.data ?? {};
     if (!sameJson(answered, request)) {
-      if (isLate()) throw new UsageError(`the leader has not answered the request. ${olderVoterRemedy}`);
+      if (isLate()) throw new UsageError("the leader has not answered the request: see `bramble status`");
       return false;
     }
     if (command !== undefined) throw new UsageError(`the update waits: ${waits}`);

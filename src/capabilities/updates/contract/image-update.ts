@@ -24,6 +24,7 @@ const newerImageSchema = define(
     firstSeen: time,
     state: z.enum(["Available", "Waiting", "Reported", "Undone", "NoBuild"]),
     message: text,
+    advisesWithoutData: z.boolean().optional(),
   },
   {
     level: "`digest`: the same tag has another build. Otherwise the first number that is higher.",
@@ -33,6 +34,7 @@ const newerImageSchema = define(
     state:
       "`Available`: a person can take it. `Waiting`: the fleet will take it. `Reported`: the tag must be changed in the ManifestSource. `Undone` and `NoBuild` are never taken.",
     message: "Why the fleet does not take it now.",
+    advisesWithoutData: "It waits because the data cannot be kept, and can be taken without keeping it.",
   },
 );
 export type NewerImage = z.infer<typeof newerImageSchema>;

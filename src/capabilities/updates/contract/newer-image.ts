@@ -7,13 +7,6 @@ export function canBeTaken({ state }: Pick<NewerImage, "state">): boolean {
   return state === "Available" || state === "Waiting";
 }
 
-export const withoutDataFlag = "--without-data";
-
-/** Whether the image waits because the data cannot be kept, and the leader has named the way to go on without. */
-export function advisesWithoutData({ message }: { readonly message?: string | undefined }): boolean {
-  return message?.includes(withoutDataFlag) === true;
-}
-
 /** Names a build for people: its tag, and the beginning of its digest if the tag alone would be ambiguous. */
 export function describeNewerImage({ tag, level, digest }: Pick<NewerImage, "tag" | "level" | "digest">): string {
   return level === "digest" ? `${tag} (${shortDigest(digest)})` : tag;

@@ -3,7 +3,7 @@ import { buildPatchAction } from "#dashboard/link/change-workload.ts";
 import { Badge } from "#dashboard/parts/figures.tsx";
 import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import type { ContainerUpdateTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
-import { advisesWithoutData, canBeTaken, describeNewerImage } from "../contract/newer-image.ts";
+import { canBeTaken, describeNewerImage } from "../contract/newer-image.ts";
 import { FormButton, TakeForm, useOpenForm } from "./update-forms.tsx";
 
 export function NewerImages({ workload }: { readonly workload: WorkloadState }) {
@@ -40,7 +40,7 @@ function ContainerUpdates(props: { readonly workload: WorkloadState; readonly up
               </span>
               {canBeTaken(offer) && (
                 <FormButton draft={draft} form={nameForm(offer.tag)} needs={buildPatchAction(workload)}>
-                  {`Update to ${offer.tag}${advisesWithoutData(offer) ? " without keeping the data" : ""}`}
+                  {`Update to ${offer.tag}${offer.advisesWithoutData ? " without keeping the data" : ""}`}
                 </FormButton>
               )}
             </li>
@@ -54,7 +54,7 @@ function ContainerUpdates(props: { readonly workload: WorkloadState; readonly up
           container={container}
           offer={chosen}
           draft={draft}
-          withoutData={advisesWithoutData(chosen)}
+          withoutData={chosen.advisesWithoutData === true}
         />
       )}
     </div>

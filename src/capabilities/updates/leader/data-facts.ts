@@ -1,7 +1,5 @@
 /** Reads from the leader's caches which data a workload and its application write, and which of it the boards can keep before an update. */
 
-import { type FeatureName, lacksFeature, programLacks, programOf } from "#api/declared-features.ts";
-import { configMapResource } from "#api/kinds/config-map.ts";
 import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
@@ -10,7 +8,6 @@ import { applicationKey, findGroup } from "#api/rules/applications/application-r
 import { listWrittenData } from "#api/rules/one-writer.ts";
 import { readPerBoardVolumes } from "#api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
-import { parseVoterOnlyRecord, voterOnlyRecordName } from "#api/rules/voter-only.ts";
 import { getTemplate, type Workload } from "#api/rules/workload-template.ts";
 import { boardLabel, localProvisioner } from "#api/volume-names.ts";
 import { type KeepOrder, readKeepOrder } from "#capabilities/volumes/contract/keep-order.ts";
@@ -18,7 +15,6 @@ import { trashRetentionMs } from "#capabilities/volumes/contract/trash-time.ts";
 import { hadDirectory } from "#capabilities/volumes/contract/volume-creation.ts";
 import { provisionedByAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { type KeptReport, type Trashed, volumeReportOf } from "#capabilities/volumes/contract/volume-report.ts";
-import type { ControllerContext } from "#client/controller-context.ts";
 import type { SharedInformers } from "#client/shared-informers.ts";
 import { templateResources } from "#controllers/cached-claim-ties.ts";
 import { memoize } from "#lib/memoize.ts";
@@ -32,7 +28,6 @@ export interface KeptVolume {
   /** False if only other services of the application write it. */
   readonly isOwn: boolean;
   readonly isOnline: boolean;
-  readonly isBoardTooOld: boolean;
   readonly order: KeepOrder | undefined;
   readonly reports: readonly KeptReport[];
   /** What the boards' trashes have of it from before updates. */
@@ -67,7 +62,7 @@ export function readDataFacts(informers: SharedInformers, workload: Workload): D
   const volumes = all
     .filter(({ volume, isKept }) => isKept && hadDirectory(volume))
     .map((each) => ({
-      ...describeVolume(informers, each.volume, each.name, chooseFeature(isTogether)),
+      ...describeVolume(informers, each.volume, each.name),
       isOwn: own.includes(each),
     }));
   return {
@@ -90,11 +85,6 @@ function listUnkeptPlaces(writer: Workload): readonly string[] {
     if (claim !== undefined) return perBoard.has(claim.claimName) ? `each board's volume ${claim.claimName}` : [];
     return nfs === undefined ? `the host path ${hostPath?.path}` : `${nfs.server}:${nfs.path}`;
   });
-}
-
-/** The feature that boards and voters need for the update. */
-export function chooseFeature(isTogether: boolean): FeatureName {
-  return isTogether ? "KeptApplicationData" : "KeptUpdateData";
 }
 
 function indexByApplication({ metadata }: ApiObject): readonly string[] {
@@ -159,7 +149,6 @@ function describeVolume(
   informers: SharedInformers,
   volume: PersistentVolume,
   claim: string,
-  needs: FeatureName,
 ): Omit<KeptVolume, "isOwn"> {
   const { name, labels } = volume.metadata;
   const board = labels?.[boardLabel] ?? "";
@@ -169,27 +158,8 @@ function describeVolume(
     claim,
     board,
     isOnline: node !== undefined && isNodeReady(node),
-    isBoardTooOld: node !== undefined && lacksFeature(node, needs),
     order: readKeepOrder(volume),
     reports: (node && volumeReportOf(node))?.kept?.filter((report) => report.volume === name) ?? [],
     entries: indexKeptEntries(informers.for(nodeResource).cache.list()).get(name) ?? [],
   };
-}
-
-/** Lists the voters that would, as the next leader, start the new pod beside the old one. */
-export async function listOlderVoters(
-  { client, informers }: ControllerContext,
-  voters: readonly string[],
-  needs: FeatureName,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const older: string[] = [];
-  for (const voter of voters) {
-    const node = informers.for(nodeResource).cache.get(voter);
-    const record =
-      node === undefined ? await client.find(configMapResource, voterOnlyRecordName(voter), signal) : undefined;
-    const program = node === undefined ? record && parseVoterOnlyRecord(record) : programOf(node);
-    if (programLacks(program ?? {}, needs)) older.push(voter);
-  }
-  return older;
 }

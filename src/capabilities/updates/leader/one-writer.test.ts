@@ -193,30 +193,17 @@ it("ends the writer of a host path first, and says that its data is not kept", s
   expect(db.writers).toEqual([1, 1]);
 });
 
-it(
-  "waits for a voter and a board of 0.7.0, and withdraws its order when updates are switched off",
-  slowly,
-  async () => {
-    await using fleet = await UpdateFleet.start();
-    const db = await startDatabase(fleet);
-    const install = (name: string, release: string) => {
-      const nodeInfo = { kubeletVersion: `v1.34.0+bramble.${release}` };
-      return fleet.client.mergePatchStatus(nodeResource, { name }, { status: { nodeInfo } });
-    };
-    for (const name of ["b1", "b2"]) await install(name, "0.7.0");
-    await fleet.push("1.0.1");
-    await db.setMode("patch");
-    await db.waitForMessage("on every voter: upgrade b1");
-    await install("b1", "0.8.0");
-    await db.waitForMessage("b2 needs release 0.8.0");
-    await install("b2", "0.8.0");
-    await db.waitForMessage("is copying");
-    expect(await db.findOrder()).toBeDefined();
-    await db.setMode("off");
-    await fleet.waitUntil(async () => (await db.findOrder()) === undefined);
-    expect(db.writers).toEqual([1]);
-  },
-);
+it("withdraws its order when updates are switched off", slowly, async () => {
+  await using fleet = await UpdateFleet.start();
+  const db = await startDatabase(fleet);
+  await fleet.push("1.0.1");
+  await db.setMode("patch");
+  await db.waitForMessage("is copying");
+  expect(await db.findOrder()).toBeDefined();
+  await db.setMode("off");
+  await fleet.waitUntil(async () => (await db.findOrder()) === undefined);
+  expect(db.writers).toEqual([1]);
+});
 
 it("holds an update while the writer's board is offline", slowly, async () => {
   await using fleet = await UpdateFleet.start();

@@ -1,5 +1,3 @@
-/** Decides which volumes are ordered to keep their data, why an update waits for that, and what an undo reports. Pure. */
-import { firstReleases } from "#api/declared-features.ts";
 import { getTemplate } from "#api/rules/workload-template.ts";
 import { rolloutStateName } from "#capabilities/rollouts/contract/rollout-state-name.ts";
 import {
@@ -9,18 +7,15 @@ import {
   returnedDataText,
 } from "#capabilities/volumes/contract/keep-order.ts";
 import { contentVersion } from "#lib/content-version.ts";
-import type { DataStatus } from "../contract/image-update.ts";
-import { withoutDataFlag } from "../contract/newer-image.ts";
-import { overlapsWriters } from "../contract/second-writer.ts";
+import type { DataStatus, NewerImage } from "../contract/image-update.ts";
 import { type ChosenUpdate, listImages } from "../contract/workload-images.ts";
-import { chooseFeature, type DataFacts, type KeptVolume } from "./data-facts.ts";
+import type { DataFacts, KeptVolume } from "./data-facts.ts";
 import { planKeeping, planOffer, type TogetherSnapshot } from "./plan-together.ts";
 
 export interface DataSnapshot extends DataFacts, TogetherSnapshot {
   /** The updates that are taken as soon as the data allows it. */
   readonly updates: readonly ChosenUpdate[];
   readonly withoutData: boolean;
-  readonly olderVoters: readonly string[];
   /** An offline board with a pod that an update would have to end first. */
   readonly offlineWriter: string | undefined;
 }
@@ -30,10 +25,10 @@ export interface DataPlan {
   readonly orders: ReadonlyMap<string, KeepOrder>;
   /** The ID under which the boards keep the data for `updates`; undefined if they keep none. */
   readonly update: string | undefined;
-  readonly status: DataStatus;
+  readonly status: DataStatus & Wait;
 }
 
-type Wait = Pick<DataStatus, "waits" | "command">;
+type Wait = Pick<DataStatus, "waits" | "command"> & Pick<NewerImage, "advisesWithoutData">;
 
 export function planData(snapshot: DataSnapshot): DataPlan {
   const { workload, updates, volumes, withoutData, unkept } = snapshot;
@@ -73,7 +68,7 @@ function withUnkept(unkept: readonly string[], status: DataStatus): DataStatus {
 
 /**
  * Each attempt has its own ID, because an undo raises the workload's generation. An order for the same images keeps its ID
- * while boards only prepare for it, so that no copy begins again. An ID of release 0.8.0 is the hash alone.
+ * while boards only prepare for it, so that no copy begins again.
  */
 function chooseAttemptId({ workload: { metadata }, updates, volumes }: DataSnapshot, owner: string): string {
   const changes = updates.map(({ container, image, digest }) => [container, image, digest]);
@@ -101,25 +96,15 @@ function listUnfinishedOrders(
 }
 
 function findObstacle(snapshot: DataSnapshot, owner: string): Wait | undefined {
-  const { workload, olderVoters, offlineWriter, withoutData } = snapshot;
+  const { offlineWriter, withoutData } = snapshot;
   const volumes = withoutData ? [] : snapshot.volumes;
-  const release = `release ${firstReleases[chooseFeature(snapshot.isTogether)]} or newer`;
-  if (olderVoters.length > 0 && (volumes.length > 0 || overlapsWriters(workload))) {
-    const command = "bramble upgrade";
-    return {
-      waits: `its data needs ${release} on every voter: upgrade ${olderVoters.join(", ")} with \`${command}\``,
-      command,
-    };
-  }
   if (offlineWriter !== undefined) return { waits: `its pod cannot be ended while ${offlineWriter} is offline` };
   const ofApplication = withoutData ? undefined : findObstacleInApplication(snapshot);
   if (ofApplication !== undefined) return ofApplication;
-  for (const { claim, board, isOwn, isOnline, isBoardTooOld, order } of volumes) {
-    const failure = `the data of the claim ${claim} cannot be kept`;
-    const whileOffline = `${failure} while ${board} is offline`;
-    // The board of another service may never return. It has its own alert, so this has no `command`.
-    if (!isOnline) return { waits: isOwn ? whileOffline : withWayOut(whileOffline, snapshot).waits };
-    if (isBoardTooOld) return withWayOut(`${failure}, because ${board} needs ${release}. Upgrade that board`, snapshot);
+  for (const { claim, board, isOwn, isOnline, order } of volumes) {
+    const whileOffline = `the data of the claim ${claim} cannot be kept while ${board} is offline`;
+    // The board of another service may never return, and has its own alert.
+    if (!isOnline) return isOwn ? { waits: whileOffline } : withQuietWayOut(whileOffline, snapshot);
     if (order !== undefined && order.owner !== owner)
       return { waits: `the claim ${claim} is being kept for the update of ${order.owner.replace(".", "/")}` };
   }
@@ -139,10 +124,8 @@ function findObstacleInApplication(snapshot: DataSnapshot): Wait | undefined {
       snapshot,
     );
   if (unsettled === undefined) return undefined;
-  // It has no `command`, which would raise an alert for a wait that usually ends by itself.
-  return {
-    waits: withWayOut(`${unsettled} of the same application is not available after its own update`, snapshot).waits,
-  };
+  // This wait usually ends by itself.
+  return withQuietWayOut(`${unsettled} of the same application is not available after its own update`, snapshot);
 }
 
 function findUnprepared(snapshot: DataSnapshot, update: string): Wait | undefined {
@@ -165,8 +148,17 @@ function findUnprepared(snapshot: DataSnapshot, update: string): Wait | undefine
 function withWayOut(cause: string, { workload: { kind, metadata }, updates }: DataSnapshot): Wait {
   const container = updates.length > 1 ? ` -c ${updates[0]?.container}` : "";
   const target = `${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace}${container}`;
-  const command = `bramble image update ${target} --to ${updates[0]?.tag} ${withoutDataFlag}`;
-  return { waits: `${cause}. To update without a way back to the present data, run \`${command}\``, command };
+  const command = `bramble image update ${target} --to ${updates[0]?.tag} --without-data`;
+  return {
+    waits: `${cause}. To update without a way back to the present data, run \`${command}\``,
+    command,
+    advisesWithoutData: true,
+  };
+}
+
+/** Has no `command`, which would raise an alert. */
+function withQuietWayOut(cause: string, snapshot: DataSnapshot): Wait {
+  return { ...withWayOut(cause, snapshot), command: undefined };
 }
 
 function describeUndo(

@@ -164,13 +164,13 @@ export function findRequested(
 export function withWait(
   status: ContainerUpdates,
   updates: readonly ChosenUpdate[],
-  message: string,
+  wait: Pick<NewerImage, "message" | "advisesWithoutData">,
 ): ContainerUpdates {
   const chosen = updates.find(({ container }) => container === status.name);
   const isChosen = ({ tag, digest }: NewerImage) => tag === chosen?.tag && digest === chosen.digest;
   return {
     ...status,
-    newer: status.newer?.map((each) => (isChosen(each) ? { ...each, state: "Waiting", message } : each)),
+    newer: status.newer?.map((each) => (isChosen(each) ? { ...each, ...wait, state: "Waiting" } : each)),
   };
 }
 

@@ -11,10 +11,9 @@ import { toOneLine } from "#lib/one-line.ts";
 import { type ImageUpdate, imageUpdateKey } from "../contract/image-update.ts";
 import { isFromSource } from "../contract/is-from-source.ts";
 import { isLookPending } from "../contract/newer-image.ts";
-import { needsLeader } from "../contract/update-request.ts";
 import type { UpdateSettings } from "../contract/update-settings.ts";
 import type { ChosenUpdate } from "../contract/workload-images.ts";
-import { chooseFeature, listOlderVoters, readDataFacts } from "./data-facts.ts";
+import { readDataFacts } from "./data-facts.ts";
 import { writeKeepOrders } from "./keep-orders.ts";
 import { computeLookDelayMs } from "./look-schedule.ts";
 import { findRequested, planContainer, withWait } from "./plan.ts";
@@ -28,7 +27,6 @@ export interface UpdaterOptions extends ControllerContext {
   /** Undefined while the clock may be wrong. */
   readonly timeMs: () => number | undefined;
   readonly openRegistry: OpenRegistry;
-  readonly listVoters: () => readonly string[];
   /** Queues a reconcile for the key of an ImageUpdate. */
   readonly wake: (key: string) => void;
   readonly electedMs: number;
@@ -87,15 +85,21 @@ export class ImageUpdater {
     const updates = requested ?? plans.flatMap((plan) => plan.due ?? []);
     const data = await this.#prepareData(workload, facts, updates, before, signal);
     const refusal = requested && looks.refusal;
-    const wait = refusal === undefined ? undefined : { waits: refusal, command: formatCheckCommand(workload) };
-    const dataStatus = { ...data.status, ...wait, request };
+    const wait =
+      refusal === undefined
+        ? undefined
+        : { waits: refusal, command: formatCheckCommand(workload), advisesWithoutData: undefined };
+    const { advisesWithoutData, ...dataStatus } = { ...data.status, ...wait, request };
     const { waits } = dataStatus;
     const status = {
       mode: settings.mode,
       problem: settings.problem,
       inputs: look?.inputs ?? (before.status.inputs === inputs ? inputs : undefined),
       lookRequest: look?.lookRequest ?? before.status.lookRequest,
-      containers: waits === undefined ? containers : containers.map((each) => withWait(each, updates, waits)),
+      containers:
+        waits === undefined
+          ? containers
+          : containers.map((each) => withWait(each, updates, { message: waits, advisesWithoutData })),
       data: Object.values(dataStatus).some((value) => value !== undefined) ? dataStatus : undefined,
     };
     const state = await this.#writer.writeStatus(before, status, signal);
@@ -120,13 +124,11 @@ export class ImageUpdater {
     const options = this.#options;
     const { informers } = options;
     const withoutData = state.spec.request?.withoutData === true;
-    const voters = updates.length > 0 && needsLeader(workload) ? options.listVoters() : [];
     const facts = readDataFacts(informers, workload);
-    const olderVoters = await listOlderVoters(options, voters, chooseFeature(facts.isTogether && !withoutData), signal);
     const ordered = facts.volumes.flatMap(({ order }) => (order?.together === undefined ? [] : order.update));
     const pods = readPodsOfUpdates(informers, workload.metadata.namespace ?? "", ordered);
     const kept = state.status.data?.kept;
-    const plan = planData({ ...facts, workload, updates, withoutData, olderVoters, offlineWriter, pods, kept });
+    const plan = planData({ ...facts, workload, updates, withoutData, offlineWriter, pods, kept });
     // An order ends only when the status has its result, which a new leader could not find again.
     if (plan.status.kept?.update !== kept?.update && plan.status.kept !== undefined) return plan;
     await writeKeepOrders(options, imageUpdateKey(workload), plan.orders, signal);

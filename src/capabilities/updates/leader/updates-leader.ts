@@ -30,7 +30,6 @@ import type { OpenRegistry } from "./workload-looks.ts";
 export function updatesLeader(
   context: ControllerContext & Pick<LeaderContext, "timeMs">,
   openRegistry: OpenRegistry,
-  listVoters: () => readonly string[] = () => [],
 ): ControllerExtension & SchedulerExtension {
   const { client, informers, clock } = context;
   // Informers must be requested before they start, also those that only the reconciler reads.
@@ -61,7 +60,7 @@ export function updatesLeader(
       if (!workload || !settings) continue;
       const wake = (woken: string) => controller.enqueueAfter(woken, 0);
       updater ??= import("./reconcile.ts").then(
-        ({ ImageUpdater }) => new ImageUpdater({ ...context, openRegistry, listVoters, wake, electedMs }),
+        ({ ImageUpdater }) => new ImageUpdater({ ...context, openRegistry, wake, electedMs }),
       );
       return (await updater).reconcile(resource, workload, settings, signal);
     }

@@ -92,7 +92,7 @@ function buildTelemetry(status: ContainerUpdates, generalProblem: string | undef
     container: name,
     installed,
     latest: latest === undefined ? installed : describeNewerImage(latest),
-    newer: newer.map(({ tag, level, digest, state, message }) => ({ tag, level, digest, state, message })),
+    newer: newer.map(({ build: _build, lacks: _lacks, firstSeen: _firstSeen, ...shown }) => shown),
     note,
     problem,
   };

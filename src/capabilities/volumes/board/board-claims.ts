@@ -31,7 +31,7 @@ import { hadDirectory } from "../contract/volume-creation.ts";
 import { afterCopyAnnotation } from "../contract/volume-names.ts";
 import { ClaimsOfStandbys } from "./claims-of-standbys.ts";
 import type { CloneOrigins } from "./clone-volume.ts";
-import type { DiskCalls } from "./disk-calls.ts";
+import type { DiskCalls, TakeOverData } from "./disk-calls.ts";
 import type { KeptData } from "./kept/kept-data.ts";
 import type { LocalCopier } from "./kept/ports.ts";
 import { findProvisionedDirectory } from "./own-directory.ts";
@@ -48,6 +48,7 @@ interface ClaimPorts {
   /** Packs and unpacks directories. Without it, volumes cannot be cloned. */
   readonly archiver: Archiver | undefined;
   readonly openCopier: () => Promise<LocalCopier>;
+  readonly takeOverData?: TakeOverData;
 }
 
 /** How long a restore waits for the runs that it has stopped, and how often it looks. */
@@ -101,6 +102,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
       random,
       volumes: () => desired.slice.value.view.persistentVolumes,
       openKeptData: () => this.kept.get(),
+      takeOverData: ports.takeOverData,
       onError,
     });
     const { positions } = this.directories;

@@ -1,4 +1,5 @@
 import type { DiskSpace } from "#agent/ports/machine.ts";
+import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
 
 /** The port for operations on whole volume directories. */
 export interface DiskCalls {
@@ -16,3 +17,11 @@ export interface DiskCalls {
   /** The directory with the files of the copy at `place`; undefined if that copy is not complete. */
   filesOfCopy(place: string): Promise<string | undefined>;
 }
+
+/** Makes data that lies elsewhere the volume's directory. `mayTake` is false if the volume has had other data, or awaits some. */
+export type TakeOverData = (
+  volume: PersistentVolume,
+  directory: string,
+  mayTake: boolean,
+  calls: DiskCalls,
+) => Promise<void>;

@@ -2,12 +2,9 @@
 import { basename, dirname, join } from "node:path";
 import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
 import { localProvisioner } from "#api/volume-names.ts";
-import { provisionedName } from "../contract/directory-names.ts";
+import { ownDiskPath, provisionedName } from "../contract/directory-names.ts";
 import type { VolumePlace } from "../contract/volume-access.ts";
 import { provisionedByAnnotation } from "../contract/volume-names.ts";
-
-/** The path prefix in provisioned PersistentVolumes. A board maps it to its own data directory. */
-const provisionedBelow = "/var/lib/bramble/volumes/";
 
 /**
  * The directory of a volume that Bramble created, from its `spec.local.path`: a direct child of the volumes directory,
@@ -15,7 +12,7 @@ const provisionedBelow = "/var/lib/bramble/volumes/";
  * removed.
  */
 export function resolveProvisionedPath({ volume, path }: VolumePlace, volumesDirectory: string): string | undefined {
-  const name = path.startsWith(provisionedBelow) ? path.slice(provisionedBelow.length) : path;
+  const name = path.startsWith(`${ownDiskPath}/`) ? path.slice(ownDiskPath.length + 1) : path;
   if (/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name)) return join(volumesDirectory, name);
   const isOnDisk = path.startsWith("/") && !path.split("/").includes("..") && basename(path) === volume;
   return isOnDisk && provisionedName.test(volume) ? path : undefined;

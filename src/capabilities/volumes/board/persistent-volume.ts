@@ -91,7 +91,7 @@ export function toClaimVolume(
 
 /**
  * Throws `StepError` (`FailedMount`) for another board's volume, which would get a second directory here. A second
- * directory that an earlier release has created stays usable, because it has its pod's data.
+ * directory that exists already stays usable, because it has its pod's data.
  */
 async function requireVolumeHere(
   volume: PersistentVolume,
@@ -167,8 +167,8 @@ export async function preparePersistentVolume(
 }
 
 /**
- * Whether containers get the volume as a raw block device. False for the directories that earlier releases created for
- * claims with `volumeMode: Block`.
+ * Whether containers get the volume as a raw block device. False for the directories that Bramble has created, also
+ * for claims with `volumeMode: Block`.
  */
 function isRawBlockVolume(volume: PersistentVolume, volumesDirectory: string): boolean {
   return volume.spec.volumeMode === "Block" && findProvisionedDirectory(volume, volumesDirectory) === undefined;

@@ -19,6 +19,7 @@ import { isWithin } from "#lib/is-within.ts";
 import { KeyedMutex } from "#lib/keyed-mutex.ts";
 import type { Random } from "#lib/random.ts";
 import { sameJson } from "#lib/same-json.ts";
+import { nameInterruptedRemoval } from "#migrations/contract/volume-directories.ts";
 import { copyPrefix, incomingPrefix, keptPrefix, replacedPrefix, trashName } from "../contract/directory-names.ts";
 import { defaultTrashMs, trashRetentionMs } from "../contract/trash-time.ts";
 import type { DirectoryAccess, VolumePlace } from "../contract/volume-access.ts";
@@ -26,8 +27,7 @@ import { hadDirectory } from "../contract/volume-creation.ts";
 import { beginWithAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import { buildVolumeOrigin } from "../contract/volume-origin.ts";
 import type { Trashed, TrashReason } from "../contract/volume-report.ts";
-import type { DiskCalls } from "./disk-calls.ts";
-import { findFormerFolder, takeOverFolder } from "./former-folder.ts";
+import type { DiskCalls, TakeOverData } from "./disk-calls.ts";
 import { KnownDisks } from "./known-disks.ts";
 import { findProvisionedDirectory, resolveProvisionedPath } from "./own-directory.ts";
 import { DataPositions } from "./positions/data-positions.ts";
@@ -47,6 +47,7 @@ export interface VolumeDirectoriesOptions {
   /** Returns the PersistentVolumes in this board's desired state. */
   readonly volumes: () => readonly PersistentVolume[];
   readonly openKeptData?: () => Promise<Trials>;
+  readonly takeOverData?: TakeOverData | undefined;
   readonly onError: (error: unknown) => void;
 }
 
@@ -75,6 +76,7 @@ export class VolumeDirectories implements DirectoryAccess {
   readonly #clock: Clock;
   readonly #volumes: VolumeDirectoriesOptions["volumes"];
   readonly #openKeptData: VolumeDirectoriesOptions["openKeptData"];
+  readonly #takeOverData: TakeOverData | undefined;
   /** One lock per volume directory. A replacement has two steps, and no caller may see the state between them. */
   readonly #turns = new KeyedMutex();
   readonly #readers = new Set<{ readonly directory: string; readonly ended: Promise<void> }>();
@@ -87,6 +89,7 @@ export class VolumeDirectories implements DirectoryAccess {
     this.#clock = clock;
     this.#volumes = volumes;
     this.#openKeptData = openKeptData;
+    this.#takeOverData = options.takeOverData;
     this.changes = new Feed(onError);
     this.disks = new KnownDisks(volumesDirectory, calls);
     this.positions = new DataPositions(createPositionFiles(calls), random, () =>
@@ -220,8 +223,7 @@ export class VolumeDirectories implements DirectoryAccess {
       await this.#finishOrUndoReplacement(directory);
       if (await pathExists(path)) await this.#putInTrash(path, directory, reason);
       await this.positions.forget(path);
-      // Also deletes any `.removed` directory that release 0.6.0 left behind after an interrupted removal.
-      await this.calls.removeTree(`${path}.removed`);
+      await this.calls.removeTree(nameInterruptedRemoval(path));
     });
   }
 
@@ -286,9 +288,8 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 
   async #readState(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
-    const folder = findFormerFolder(volume, directory);
     const awaitsData = hadDirectory(volume) || volume.metadata.annotations?.[beginWithAnnotation] !== undefined;
-    if (folder !== undefined) await takeOverFolder(folder, directory, !awaitsData, this.calls);
+    await this.#takeOverData?.(volume, directory, !awaitsData, this.calls);
     await this.disks.requireMounted(dirname(directory));
     await this.#finishOrUndoReplacement(directory);
     const marker = await readMarker(directory);

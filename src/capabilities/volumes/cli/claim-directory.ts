@@ -1,16 +1,12 @@
 /** `bramble volume trash restore` and `bramble volume adopt`: turn a directory on a board into a claim. */
 
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import { requireReady } from "#api/typed-requests.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { UsageError } from "#lib/errors.ts";
 import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
-import {
-  createFromDirectory,
-  prepareReplacement,
-  requireNewVolumeName,
-  requireUsableBoard,
-} from "../contract/claim-from-directory.ts";
+import { createFromDirectory, prepareReplacement, requireNewVolumeName } from "../contract/claim-from-directory.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { describeSplitClaimGroup } from "../contract/claim-siblings.ts";
 import { giveClaimsDirectories } from "../contract/give-directories.ts";
@@ -41,7 +37,7 @@ export async function createClaimFromDirectory(
   const name = flags.as ?? origin?.claim;
   if (name === undefined) throw new UsageError(`the claim of ${id} is unknown: give it a name with --as`);
   const namespace = flags.namespace ?? origin?.namespace ?? session.namespace ?? "default";
-  await requireUsableBoard(session, board);
+  await requireReady(session, board);
   const present = await new ApiClient(session.api).find(persistentVolumeClaimResource, { namespace, name });
   if (present?.metadata.deletionTimestamp !== undefined)
     throw new UsageError(`the claim ${name} is still being deleted: delete its pods, or choose another name with --as`);

@@ -8,7 +8,7 @@ import { find, list, type RequestSession } from "#api/typed-requests.ts";
 import { UsageError } from "#lib/errors.ts";
 import type { OnBoard } from "./loose-directories.ts";
 
-/** Throws `UsageError` if a pod uses the directory. Looks at the pods too, as boards before 0.8.0 do not report that. */
+/** Throws `UsageError` if a pod uses the directory. Looks at the pods first, because the board's report names none. */
 export async function requireUnusedStray(session: RequestSession, stray: OnBoard): Promise<void> {
   const { id, board } = stray;
   const [pod] = await listPodsOfSecondDirectory(session, stray);

@@ -10,7 +10,6 @@ import { readVolumeAndBoard } from "../contract/claim-operations.ts";
 import { type BoundClaim, findTiedClaims } from "../contract/claim-siblings.ts";
 import { getCopyPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import { hasUnreadableReport, readCopyReports, unreadableReportText } from "../contract/copy-report.ts";
-import { isTooOldToVerifyCopies } from "../contract/copy-verification.ts";
 import { verifyAnnotation } from "../contract/volume-names.ts";
 import { annotateVolume } from "../contract/volume-requests.ts";
 import { readClaim } from "./copy-volume.ts";
@@ -105,7 +104,6 @@ async function readVerificationResult(
     const state = copy.repaired === undefined ? "is sound" : `was damaged, and is repaired: ${copy.repaired}`;
     return { isSound: true, text: `The copy on ${keeper} ${state}.` };
   }
-  if (isTooOldToVerifyCopies(target)) return notCheckedResult(`upgrade ${keeper} to release 0.7.0 or later`);
   if (source === undefined || !isNodeReady(source)) return notCheckedResult(`${plan.source} is not connected`);
   if (volume.metadata.annotations?.[verifyAnnotation] !== question.id)
     return notCheckedResult("another check has begun");

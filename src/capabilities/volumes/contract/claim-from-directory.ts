@@ -6,7 +6,7 @@ import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/pers
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { collectionPath } from "#api/resource-path.ts";
 import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
-import { annotate, askEveryMs, find, list, type RequestSession, read, requireReady } from "#api/typed-requests.ts";
+import { annotate, askEveryMs, find, list, type RequestSession } from "#api/typed-requests.ts";
 import { boardLabel, holdAnnotation, localProvisioner, localVolumeFinalizer } from "#api/volume-names.ts";
 import { UsageError } from "#lib/errors.ts";
 import { poll } from "#lib/poll.ts";
@@ -15,26 +15,15 @@ import { sameJson } from "#lib/same-json.ts";
 import type { ClaimName } from "./claim-groups.ts";
 import { readVolumeAndBoard } from "./claim-operations.ts";
 import { requireReadablePlan } from "./copy-plan.ts";
-import { provisionedName } from "./directory-names.ts";
+import { ownDiskPath, provisionedName } from "./directory-names.ts";
 import { type DirectoryChoice, waitForVolumeData } from "./give-directories.ts";
 import { releaseHold } from "./operations/claim-holds.ts";
 import { isReturning, readHold } from "./operations/released-holds.ts";
-import { isTooOldForTrash } from "./trash-time.ts";
 import { beginWithAnnotation, createdAnnotation, provisionedByAnnotation } from "./volume-names.ts";
 import type { VolumeOrigin } from "./volume-origin.ts";
 import { type LooseDirectory, volumeReportOf } from "./volume-report.ts";
-import { annotateVolume } from "./volume-requests.ts";
 
 export type PlacedDirectory = LooseDirectory & { readonly board: string };
-
-export async function requireUsableBoard(session: RequestSession, board: string): Promise<void> {
-  await requireReady(session, board);
-  // Checks the release, because a downgraded board's Node still has the trash report of the later release.
-  if (isTooOldForTrash(await read(session, nodeResource, board)))
-    throw new UsageError(
-      `${board} was downgraded to a release that cannot give this directory a claim: run \`bramble upgrade\` first`,
-    );
-}
 
 /** Checks that the claim's volume can take the directory in place of its data. Changes nothing. */
 export async function prepareReplacement(
@@ -45,8 +34,7 @@ export async function prepareReplacement(
   const { volume, board: from } = await readVolumeAndBoard(session, claim);
   requireReadablePlan(volume);
   const { name } = volume.metadata;
-  // Earlier releases wrote the whole path for a volume on the board's own disk.
-  const paths = [localVolumePath(name, disk), localVolumePath(name, disk ?? "/var/lib/bramble/volumes")];
+  const paths = [localVolumePath(name, disk), localVolumePath(name, disk ?? ownDiskPath)];
   if (paths.includes(volume.spec.local?.path ?? "")) return { claim, volume, from, board, id };
   throw new UsageError(
     `the volume of ${claim.metadata.name} must be on a different disk from the one that has this directory: delete the claim first, or use --as`,
@@ -217,8 +205,6 @@ async function createVolumeFromDirectory(
         `${board} goes on, and gives ${name} its data: watch it with \`${watch}\`, or delete that claim\n`,
       );
   });
-  // Remove the request here, as a 0.6.0 leader leaves it. It would block pods after the next move or restore.
-  await annotateVolume(session, { metadata: { name: volumeName } }, { [beginWithAnnotation]: null });
   await annotate(session, claim, { [beginWithAnnotation]: null });
 }
 

@@ -32,7 +32,7 @@ const copyPlanSchema = z.object({
   epoch: z.int(),
   intervalMs: z.int().positive(),
   mayBeEmpty: z.boolean(),
-  /** The claim's other settings, used while its StorageClass is missing. Absent before 0.7.0. */
+  /** The claim's other settings, used while its StorageClass is missing. Absent until the leader has seen them. */
   asked: z.object({ copies: z.int(), boards: names, promoteAfterMs: z.int().optional() }).optional(),
   /** The boards that keep a copy. */
   keepers: names,

@@ -39,12 +39,7 @@ const sendFailureSchema = z.object({
 });
 export type SendFailure = z.infer<typeof sendFailureSchema>;
 
-/** The format version of copy reports that have the fields added in 0.7.0. */
-export const copyReportFormat = 2;
-
 const copyReportSchema = z.object({
-  /** The version of the report's format. Boards of 0.6.0 omit it. */
-  format: z.int().optional(),
   /** The board has files of a copy, complete or not. */
   isKept: z.boolean().optional(),
   copy: reportedCopySchema.optional(),
@@ -89,7 +84,7 @@ const readReports = memoize((node: Node) => {
   return { reports, unreadable, hasNameless: state === "unreadable" || entries.length !== named.length };
 });
 
-/** The readable reports, by volume name. A board of an earlier release has none. */
+/** The readable reports, by volume name. */
 export function readCopyReports(node: Node): ReadonlyMap<string, CopyReport> {
   return readReports(node).reports;
 }

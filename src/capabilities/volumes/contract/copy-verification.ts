@@ -1,7 +1,3 @@
-/** The requests that make a keeper compare its copy with the volume (`docs/design/verified-copies.md`). */
-
-import { lacksFeature } from "#api/declared-features.ts";
-import type { Node } from "#api/kinds/node.ts";
 import type { CopyPlan } from "./copy-plan.ts";
 import type { ReportedCopy } from "./copy-report.ts";
 
@@ -27,8 +23,4 @@ export function verificationRequests(plan: CopyPlan, byPerson: string | undefine
 /** Whether the copy is intact, and was compared with the volume or received in full since the request. */
 export function isVerified(copy: ReportedCopy | undefined, request: string): boolean {
   return copy?.verified?.includes(request) === true && copy.damage === undefined;
-}
-
-export function isTooOldToVerifyCopies(node: Node): boolean {
-  return lacksFeature(node, "VerifiedCopies");
 }

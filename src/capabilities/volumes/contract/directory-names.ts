@@ -23,3 +23,6 @@ export const trashedFilePrefix = "_file-";
 
 /** Matches the names of volumes that Bramble has created, including those that preserve old data. */
 export const provisionedName = /^pvc-[0-9a-f-]{36}(-aside-[a-z0-9-]+)?$/;
+
+/** In a PersistentVolume's path, this stands for the directory of volumes on the board's own disk, as a bare name does. */
+export const ownDiskPath = "/var/lib/bramble/volumes";

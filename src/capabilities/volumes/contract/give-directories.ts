@@ -70,16 +70,14 @@ export async function waitForVolumeData(
   signal?: AbortSignal,
 ): Promise<void> {
   const timeoutError = () =>
-    new UsageError(
-      `${board} has not finished, but may have changed the volume already: check that it is online and has release 0.7.0 or later`,
-    );
+    new UsageError(`${board} has not finished, but may have changed the volume already: check that it is online`);
   await poll(session.io, { everyMs: askEveryMs, timeoutMs: beginMsMax, timeoutError, signal }, async () => {
     const { metadata } = await retryUntilVoterAnswers(session, () => read(session, persistentVolumeResource, name));
-    // The leader removes the annotation once the board is done. A leader of an earlier release does not.
+    // The leader removes the annotation once the board is done.
     if (metadata.annotations?.[beginWithAnnotation] === undefined) return true;
     const node = await retryUntilVoterAnswers(session, () => read(session, nodeResource, board));
     const answer = volumeReportOf(node)?.begun.find((each) => each.volume === name && each.id === id);
     if (answer?.problem !== undefined) throw new UsageError(`${board} cannot do that: ${answer.problem}`);
-    return answer !== undefined;
+    return false;
   });
 }

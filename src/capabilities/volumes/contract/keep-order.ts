@@ -26,7 +26,6 @@ export interface KeepOrder {
   readonly together?: KeepTogether | undefined;
 }
 
-/** Release 0.8.0 takes an order with `together` for none. */
 export function formatKeepOrder({ owner, update, together }: KeepOrder): string {
   const more = together === undefined ? [] : [together.round, together.stage, together.claims.join()];
   return [owner, update, ...more].join("/");

@@ -4,9 +4,9 @@ import type { Pod } from "#api/kinds/pod.ts";
 import type { Volume } from "#api/kinds/volume.ts";
 import { claimOfVolume } from "#api/pod-claims.ts";
 import { asApplicationDataPath } from "#api/rules/volumes/data-path.ts";
-import { formerFolderOfNamespace, formerFoldersRoot } from "#api/rules/volumes/former-folders.ts";
 import { namePerBoardClaim } from "#api/rules/volumes/per-board-claims.ts";
 import { isWithin } from "#lib/is-within.ts";
+import { formerFolderOfNamespace, formerFoldersRoot } from "#migrations/contract/former-folders.ts";
 import type { ClaimName } from "./claim-groups.ts";
 import type { DataToPause } from "./volume-access.ts";
 

@@ -302,7 +302,7 @@ function describeCompanionLeft({ name, claim, board, copies: [copy], isLost }: M
   return isLost ? `${warning}. To go on without ${board}: \`bramble ${command}\`\n` : `${warning}\n`;
 }
 
-/** Requests the promotion of each volume separately, as a leader of release 0.6.0 needs, and waits. */
+/** Requests the promotion of each volume, and waits. */
 async function promoteGroup(session: RequestSession, members: readonly Member[], to: string, signal: AbortSignal) {
   try {
     // Sets these annotations before any promotion is requested, because the first request affects the whole group.

@@ -1,7 +1,8 @@
 /** Gives several claims of one namespace their directories from the trash, so that no pod starts on a mixture. */
+
 import { ApiError } from "#api/api-error.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
-import { list, type RequestSession } from "#api/typed-requests.ts";
+import { list, type RequestSession, requireReady } from "#api/typed-requests.ts";
 import { Interruption, UsageError } from "#lib/errors.ts";
 import {
   createClaim,
@@ -9,7 +10,6 @@ import {
   type PlacedDirectory,
   prepareReplacement,
   requireNewVolumeName,
-  requireUsableBoard,
 } from "./claim-from-directory.ts";
 import { OptionNeededError } from "./claim-operations.ts";
 import { giveClaimsDirectories } from "./give-directories.ts";
@@ -50,7 +50,7 @@ export async function prepareReturn(
   const additions: WantedReturn[] = [];
   for (const each of wanted) {
     const { directory, present } = each;
-    await requireUsableBoard(session, directory.board);
+    await requireReady(session, directory.board);
     const refusal =
       present && explainRefusedHold(present, { action: "UseDirectory", claims: wanted.map(({ name }) => ({ name })) });
     // True if an interrupted run has created the claim.

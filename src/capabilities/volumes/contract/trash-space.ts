@@ -9,6 +9,7 @@ import { boardsWithData, reclaimActionOf } from "#api/rules/volumes/reclaiming.t
 import { find, list, type RequestSession } from "#api/typed-requests.ts";
 import { boardLabel } from "#api/volume-names.ts";
 import type { ClaimName } from "./claim-groups.ts";
+import { ownDiskPath } from "./directory-names.ts";
 import { trashRetentionMs } from "./trash-time.ts";
 import { volumeReportOf } from "./volume-report.ts";
 
@@ -49,8 +50,7 @@ export function listDataOfVolume(volume: PersistentVolume): readonly TrashedData
   const board = metadata.labels?.[boardLabel];
   if (board === undefined) return (boardsWithData(volume) ?? []).map((used) => ({ title, board: used }));
   const [, disk] = /^(\/.*)\/[^/]+$/.exec(spec.local?.path ?? "") ?? [];
-  // Earlier releases wrote the whole path for a volume on the board's own disk.
-  return [{ title, board, disk: disk === "/var/lib/bramble/volumes" ? undefined : disk }];
+  return [{ title, board, disk: disk === ownDiskPath ? undefined : disk }];
 }
 
 /** The data that goes to the trash when the volume's claim is deleted. */
@@ -79,7 +79,7 @@ export async function listFullTrashWarnings(session: RequestSession, data: reado
   return warnings;
 }
 
-/** Returns undefined for a board or voter of an earlier release, and for a user who may not ask. */
+/** Returns undefined for a board that does not answer, and for a user who may not ask. */
 async function askBoard({ request }: RequestSession, name: string): Promise<TrashSpace | undefined> {
   const path = apiPath({ resource: "nodes", name }, "proxy/trash-space");
   return trashSpaceSchema.safeParse(await request({ method: "GET", path }).catch(() => undefined)).data;

@@ -1,7 +1,3 @@
-/** How long a board keeps the directory of a volume in its trash. */
-
-import { lacksFeature } from "#api/declared-features.ts";
-import type { Node } from "#api/kinds/node.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { type Cause, invalid } from "#api/validation/cause.ts";
 import { parseDurationMs } from "#lib/duration-text.ts";
@@ -35,8 +31,4 @@ export function trashTimeWarnings(claim: ApiObject): string[] {
 
 function parseTrashTimeMs(text: string): number | undefined {
   return text === "0" ? 0 : parseDurationMs(text);
-}
-
-export function isTooOldForTrash(node: Node): boolean {
-  return lacksFeature(node, "Trash");
 }

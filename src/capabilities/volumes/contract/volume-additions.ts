@@ -20,7 +20,7 @@ export interface BackupReader<T extends ApiObject> {
   readonly resource: Resource<T>;
   /** Lists the claim's backups that have the data of this lineage. */
   listInstances(claim: ClaimName, lineage: string | undefined, objects: readonly T[]): readonly DataInstance[];
-  /** Whether the only backups of a board's own claim are those of its folder, from release 0.9.0. */
+  /** Whether the only backups of a board's own claim are those of the folder that it takes over. */
   hasOnlyFolder(claim: ClaimName, objects: readonly T[]): boolean;
   /** Returns the fields that `listInstances` reads. A change of other fields wakes no volume. */
   selectUsedFields(object: T): unknown;
@@ -44,8 +44,8 @@ export interface StandbyRoles {
 
 /** A type of data that lies on boards outside of volumes. It may go to their trash when it is deleted. */
 export interface OtherData {
-  /** Lists the data that a drain would leave on the board. `drain` is its ID, if the board sees the order. */
-  listLeft(session: RequestSession, node: Node, drain: string | undefined): Promise<readonly DataLeft[]>;
+  /** Lists the data that a drain would leave on the board. `drain` is its ID. */
+  listLeft(session: RequestSession, node: Node, drain: string): Promise<readonly DataLeft[]>;
   /** Names the data about which the board has yet to answer that drain, as in `its backlogs`. */
   findUnanswered?(node: Node, drain: string): string | undefined;
   ownsTrashEntry?(entry: Trashed): boolean;

@@ -110,7 +110,7 @@ export type VolumeReport = Readonly<z.infer<typeof volumeReportSchema>>;
 
 const volumeReport = defineBoardReport(volumeReportAnnotation, volumeReportSchema);
 
-/** Returns the board's report, or undefined if it is unreadable. A board of an earlier release has an empty one. */
+/** Returns the board's report, or undefined if it is unreadable. A board without volumes has an empty one. */
 export const volumeReportOf = memoize((node: AnnotatedObject): VolumeReport | undefined => {
   const { state, value } = volumeReport.read(node);
   return state === "absent" ? volumeReportSchema.parse({}) : value;

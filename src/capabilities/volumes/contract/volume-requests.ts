@@ -1,21 +1,11 @@
-import { ApiError } from "#api/api-error.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { list, patch, type RequestSession, retryUntilVoterAnswers } from "#api/typed-requests.ts";
-import { UsageError } from "#lib/errors.ts";
 import { type Overview, overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import { readCopyReports } from "./copy-report.ts";
 
 export async function readOverview(session: RequestSession): Promise<Overview> {
-  try {
-    return overviewSchema.parse(await session.request({ method: "GET", path: overviewPath }));
-  } catch (thrown) {
-    // Voters of earlier releases answer 404 to users who are not administrators.
-    if (!(thrown instanceof ApiError && thrown.reason === "NotFound")) throw thrown;
-    throw new UsageError(
-      "this needs an administrator's rights: `bramble describe pvc` shows the copies of your own claims",
-    );
-  }
+  return overviewSchema.parse(await session.request({ method: "GET", path: overviewPath }));
 }
 
 /** Reads a board's report on the volume's copies; undefined if there is none, or the board was removed. */

@@ -20,7 +20,7 @@ import { directoryUse } from "#platform/host/volumes/directory-use.ts";
 import { tarArchiver } from "#platform/host/volumes/tar-archiver.ts";
 import { archiveServers } from "../board/archives/serve-archive.ts";
 import { BoardClaims, claimsService } from "../board/board-claims.ts";
-import type { DiskCalls } from "../board/disk-calls.ts";
+import type { DiskCalls, TakeOverData } from "../board/disk-calls.ts";
 import type { LocalCopier } from "../board/kept/ports.ts";
 import { VolumeGauge, type VolumeGaugeOptions } from "../board/volume-gauge.ts";
 import { getCopyPlan } from "../contract/copy-plan.ts";
@@ -36,16 +36,17 @@ interface ClaimsSystem extends Pick<VolumeGaugeOptions, "diskSpace" | "directory
   readonly mounts: Mounts;
   readonly archiver: Archiver;
   readonly openCopier: (clock: Clock, dataDir: string) => Promise<LocalCopier>;
+  readonly takeOverData?: TakeOverData;
 }
 
-export const claimsPart = createClaimsPart({
+export const linuxClaimsSystem: ClaimsSystem = {
   calls: boardDiskCalls,
   mounts: boardMounts,
   archiver: tarArchiver,
   diskSpace: readLocalDiskSpace,
   directoryUse,
   openCopier: async (clock, dataDir) => (await import("./copier/local-copier.ts")).createLocalCopier(clock, dataDir),
-});
+};
 
 export function createClaimsPart(system: ClaimsSystem): BoardPart {
   return definePart({

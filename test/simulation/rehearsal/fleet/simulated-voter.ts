@@ -82,7 +82,7 @@ interface Run {
 
 /** A backup of the state alone, restored by a user who names no surviving board. */
 const withoutKeptBoards: NewFleet = {
-  backup: { id: "0".repeat(64), timeMs: 0, fleet: "home", authority: "", schedule: "nightly", claims: [] },
+  backup: { id: "0".repeat(64), timeMs: 0, fleet: "home", authority: "", schedule: "nightly", claims: [], groups: [] },
   backups: [],
   node: "voter",
   repository: "/backups",

@@ -6,7 +6,15 @@ import { chooseFleetBackup, isEstablished } from "./choose-fleet-backup.ts";
 function parseBackup(line: string): Backup {
   const [authority = "", day, letters = "", schedule = "nightly"] = line.split(" ");
   const claims = (letters.match(/\w/g) ?? []).map((claim) => ({ claim, snapshot: "0", files: 1, bytes: 1 }));
-  return { id: `${authority}${day}`, timeMs: Number(day) * 86_400_000, fleet: "home", authority, schedule, claims };
+  return {
+    id: `${authority}${day}`,
+    timeMs: Number(day) * 86_400_000,
+    fleet: "home",
+    authority,
+    schedule,
+    claims,
+    groups: [],
+  };
 }
 
 const choose = (...lines: string[]) => chooseFleetBackup(lines.map(parseBackup), ["own"]).id;

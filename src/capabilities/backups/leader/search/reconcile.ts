@@ -1,6 +1,5 @@
 /** Gives each claim of a restored fleet its newest data, and then lets its pods start (`contract/data-search.ts`). */
 
-import { declaresFeature } from "#api/declared-features.ts";
 import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
@@ -42,11 +41,6 @@ import { planSearch, type SearchStep } from "./plan.ts";
 
 /** The time in which boards that are switched on find a restored fleet. */
 const returnMs = 60_000;
-/**
- * The time for a board of an earlier release, which answers no search. It reports a stray directory 10 s after it has got
- * its slice. This time is also longer than a restored Node stays Ready without its board.
- */
-const reportMs = 30_000;
 const recheck: Outcome = { kind: "after", delayMs: 2_000 };
 const again: Outcome = { kind: "after", delayMs: 0 };
 
@@ -60,8 +54,8 @@ export function dataSearchController(context: ControllerContext): Controller {
   const recorder = new EventRecorder(context, "backup-controller");
   const claimStatus = new StatusWriter(context, persistentVolumeClaimResource);
   const stopwatch = new Stopwatch(() => clock.monotonicMs());
-  /** When boards have had the time to connect, and those of earlier releases to report, by the monotonic clock. */
-  let reportedMs = clock.monotonicMs() + returnMs;
+  /** When boards have had the time to connect, by the monotonic clock. */
+  const connectedMs = clock.monotonicMs() + returnMs;
   const readySinceMs = new Map<string, number>();
   const answered = new Set<string>();
   nodes.onChange((change) => {
@@ -69,14 +63,12 @@ export function dataSearchController(context: ControllerContext): Controller {
     if (wasReady || !isNodeReady(change.object)) return;
     readySinceMs.set(change.key, clock.monotonicMs());
     answered.delete(change.key);
-    if (!declaresFeature(change.object, "NamedAnswers"))
-      reportedMs = Math.max(reportedMs, clock.monotonicMs() + reportMs);
   });
 
   /** Lists the connected boards that owe their answer. One answer is enough, because the order's ID follows the claims. */
   function listSilentBoards(): readonly string[] {
     const order = findSearchOrder(searched.get(""));
-    const asked = nodes.cache.list().filter((node) => isNodeReady(node) && declaresFeature(node, "NamedAnswers"));
+    const asked = nodes.cache.list().filter(isNodeReady);
     if (order === undefined) answered.clear();
     else for (const node of asked) if (volumeReportOf(node)?.search === order) answered.add(node.metadata.name);
     return asked.map(({ metadata }) => metadata.name).filter((board) => !answered.has(board));
@@ -92,7 +84,7 @@ export function dataSearchController(context: ControllerContext): Controller {
     const nowMs = clock.monotonicMs();
     const own = ownBoardOf(claim);
     const silent = listSilentBoards().filter((board) => board === (own ?? board));
-    const haveBoardsReported = nowMs >= reportedMs && silent.length === 0;
+    const haveBoardsReported = nowMs >= connectedMs && silent.length === 0;
     const lateBoards = silent.filter((board) => nowMs - (readySinceMs.get(board) ?? 0) >= returnMs).sort();
     const unchangedMs = stopwatch.unchangedMs(key, { volume: volume?.metadata.uid, phase: claim.status.phase });
     const step = planSearch({
@@ -151,10 +143,12 @@ export function dataSearchController(context: ControllerContext): Controller {
     const { reason, message } = next;
     if (reason !== "NoNewerData" && findSearchCondition(claim)?.message !== message)
       recorder.record(claim, { type: "Warning", reason, message });
+    const now = formatTime(clock.now());
+    const lastProbeTime = findSearchCondition(claim)?.lastProbeTime ?? now;
     const conditions = withCondition(
       claim.status.conditions,
-      buildSearchCondition(reason, message),
-      formatTime(clock.now()),
+      { ...buildSearchCondition(reason, message), lastProbeTime },
+      now,
     );
     return claimStatus.write(claim, { ...claim.status, conditions }, undefined, signal);
   }

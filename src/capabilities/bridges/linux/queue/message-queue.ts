@@ -65,7 +65,7 @@ export interface Batch {
 
 export class MessageQueue {
   readonly mayHaveLostMemory: boolean;
-  readonly wasUsedByEarlierRelease: boolean;
+  readonly lacksRetainedMarks: boolean;
   readonly #options: QueueOptions;
   readonly #files: SegmentFiles;
   readonly #reader: GroupReader;
@@ -97,7 +97,7 @@ export class MessageQueue {
 
   private constructor(options: QueueOptions, files: SegmentFiles, recovered: RecoveredQueue) {
     this.mayHaveLostMemory = recovered.mayHaveLostMemory;
-    this.wasUsedByEarlierRelease = recovered.wasUsedByEarlierRelease;
+    this.lacksRetainedMarks = recovered.lacksRetainedMarks;
     this.#options = options;
     this.#keep = options.keep;
     this.#files = files;

@@ -39,8 +39,7 @@ export class ParkedMessages {
     if (last !== undefined) backlog.skipNumbersTo(last.number);
     const [first] = (await backlog.read(backlog.state.cursor)).messages;
     parked.#firstNumber = first?.number ?? backlog.end + backlog.state.numberOffset;
-    // That release has sent retained messages without leaving marks.
-    if (backlog.wasUsedByEarlierRelease) await retained.outdateAll(parked.#firstNumber).catch(options.onDiskError);
+    if (backlog.lacksRetainedMarks) await retained.outdateAll(parked.#firstNumber).catch(options.onDiskError);
     parked.load().catch(options.onDiskError);
     return parked;
   }

@@ -1,6 +1,6 @@
 /** Finds a queue's state and its end after a start. Usually this reads only the newest segment. */
 import type { Disk } from "#replication/log/disk.ts";
-import { createQueueState, decodeState, isOfEarlierRelease, type QueueState } from "../../board/stored-group.ts";
+import { createQueueState, decodeState, lacksRetainedMarks, type QueueState } from "../../board/stored-group.ts";
 import { type Group, readSegment, type Segment } from "./read-segment.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 
@@ -13,14 +13,14 @@ export interface RecoveredQueue {
   readonly end: number;
   /** Whether the last run ended suddenly while it was allowed to keep messages in memory. */
   readonly mayHaveLostMemory: boolean;
-  /** Whether a release has written last that does not know of parked messages. */
-  readonly wasUsedByEarlierRelease: boolean;
+  /** Whether the last run has sent retained messages without leaving marks. */
+  readonly lacksRetainedMarks: boolean;
 }
 
 export async function recoverQueue(disk: Disk, files: SegmentFiles): Promise<RecoveredQueue> {
   const newest = files.segments.at(-1);
   if (newest === undefined)
-    return { state: createQueueState(1), end: 1, mayHaveLostMemory: false, wasUsedByEarlierRelease: false };
+    return { state: createQueueState(1), end: 1, mayHaveLostMemory: false, lacksRetainedMarks: false };
   const { groups, written, tail, damagedEnd } = await readSegment(disk, newest);
   const last = groups.at(-1) ?? (await findLastGroup(disk, files.segments.slice(0, -1)));
   const state = last === undefined ? createQueueState(files.segments[0]?.first ?? 1) : decodeState(last.bytes);
@@ -36,7 +36,7 @@ export async function recoverQueue(disk: Disk, files: SegmentFiles): Promise<Rec
     state,
     end,
     mayHaveLostMemory,
-    wasUsedByEarlierRelease: last !== undefined && isOfEarlierRelease(last.bytes),
+    lacksRetainedMarks: last !== undefined && lacksRetainedMarks(last.bytes),
   };
 }
 

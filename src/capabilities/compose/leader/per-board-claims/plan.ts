@@ -7,7 +7,6 @@ import type { Volume } from "#api/kinds/volume.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { claimsOfPod } from "#api/pod-claims.ts";
 import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
-import { hasFormerFolders, readFormerFolder, withClaimsForFolders } from "#api/rules/volumes/former-folders.ts";
 import {
   namePerBoardClaim,
   ownBoardLabel,
@@ -17,6 +16,7 @@ import {
 } from "#api/rules/volumes/per-board-claims.ts";
 import { localClassName } from "#api/rules/volumes/storage-class-name.ts";
 import { selectedNodeAnnotation } from "#api/volume-names.ts";
+import { hasFormerFolders, readFormerFolder, withClaimsForFolders } from "#migrations/contract/former-folders.ts";
 import { composeClaimSpec, projectLabel } from "../../contract/annotations.ts";
 import { externalAnnotation, listExternalClaims } from "../../contract/separate-project.ts";
 

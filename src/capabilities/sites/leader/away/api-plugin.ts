@@ -10,7 +10,7 @@ const isNode = (object: ApiObject): object is ApiObject => object.apiVersion ===
 
 const checkAlertDelay = forKind(isNode, async (_, { resource, name, oldObject }, node) => {
   const text = node.metadata.annotations?.[alertDelayAnnotation];
-  // A value that an earlier release has stored must not block other changes of the Node.
+  // A wrong value that is stored already must not block other changes of the Node.
   if (readAlertDelayMs(node) !== undefined || text === oldObject?.metadata.annotations?.[alertDelayAnnotation]) return;
   const field = `metadata.annotations[${alertDelayAnnotation}]`;
   throw ApiError.invalid(resource, name, [invalid(field, text, "must be a time such as 90s, 10m, 2h or 7d")]);

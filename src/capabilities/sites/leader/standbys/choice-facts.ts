@@ -1,13 +1,12 @@
 /** Collects the facts for the choice of a standby from the leader's caches. */
 import { namespaceResource } from "#api/kinds/namespace.ts";
-import { type Node, nodeResource } from "#api/kinds/node.ts";
+import type { Node } from "#api/kinds/node.ts";
 import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodFinished } from "#api/kinds/pod-state.ts";
 import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
 import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
-import { voterLabel } from "#api/rules/voter-roles.ts";
 import { listBoardClaims } from "#capabilities/volumes/contract/standby-claims.ts";
 import type { SharedInformers } from "#client/shared-informers.ts";
 import { indexByClaimKey, indexByNodeName } from "#controllers/indexes.ts";
@@ -26,7 +25,6 @@ export function createFactCollector(
   filtersFor: (pod: Pod) => readonly Filter[],
 ): CollectChoiceFacts {
   const podsByNode = informers.for(podResource).cache.indexBy(indexByNodeName);
-  const nodes = informers.for(nodeResource).cache;
   const allClaims = informers.for(persistentVolumeClaimResource).cache;
   const allVolumes = informers.for(persistentVolumeResource).cache;
   const classes = informers.for(storageClassResource).cache;
@@ -46,7 +44,6 @@ export function createFactCollector(
       classes: classes.list(),
       isPinned: workloads.findWanting(pod)?.spec.template.spec.nodeName !== undefined,
       site,
-      voters: nodes.list().filter(({ metadata }) => metadata.labels?.[voterLabel] !== undefined),
       podsOn: (board) =>
         [...podsByNode.get(board), ...held.listOn(board)].filter((other) => other !== pod && !isPodFinished(other)),
     };

@@ -1,6 +1,5 @@
 /** Chooses the standby of a pod among the boards of its site by the scheduler's rules, or explains why none fits. Pure. */
 
-import { firstReleases, lacksFeature } from "#api/declared-features.ts";
 import { isNodeReady, type Node } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
@@ -33,8 +32,6 @@ export interface ChoiceFacts {
   readonly isPinned: boolean;
   /** All boards of the pod's site, including its own. */
   readonly site: readonly Node[];
-  /** The fleet's voters. Any of them may have to send an order, or to take a report. */
-  readonly voters: readonly Node[];
   /** The pods that run on the board, and the other pods for which it is the standby. */
   podsOn(board: string): readonly Pod[];
 }
@@ -59,10 +56,6 @@ export function chooseStandby(facts: ChoiceFacts, current: string | undefined): 
   return { reason: noFitReason, message };
 }
 
-export function canHaveRole(node: Node): boolean {
-  return !lacksFeature(node, "Standbys");
-}
-
 /** Lists the boards that the scheduler's rules have to judge, or returns why there are none. */
 function listPossibleBoards(facts: ChoiceFacts): readonly Node[] | Problem {
   const { placement, claims, classes, isPinned, site } = facts;
@@ -74,14 +67,8 @@ function listPossibleBoards(facts: ChoiceFacts): readonly Node[] | Problem {
     const message = `${holder} is the only board of its site: add a board there, or give another one the same label bramble.io/site`;
     return { reason: "NoOtherBoard", message };
   }
-  const older = listBoardsToUpgrade(facts);
-  if (older.length > 0) {
-    const message = `standbys need release ${firstReleases.Standbys} or newer: upgrade ${formatNodeNames(older)}`;
-    return { reason: "OlderRelease", message };
-  }
-  const upgraded = others.filter(canHaveRole);
-  const problems = upgraded.map((node) => findClaimsProblem(claims, classes, node));
-  const allowed = upgraded.filter((_, index) => problems[index] === undefined);
+  const problems = others.map((node) => findClaimsProblem(claims, classes, node));
+  const allowed = others.filter((_, index) => problems[index] === undefined);
   if (allowed.length === 0 && problems[0] !== undefined) return problems[0];
   // The board that still has the volume would take the pod back with the data from before the takeover.
   const left = claims.find(({ volume }) => volume.metadata.labels?.[boardLabel] !== holder);
@@ -92,16 +79,6 @@ function listPossibleBoards(facts: ChoiceFacts): readonly Node[] | Problem {
   const online = allowed.filter(isNodeReady);
   if (online.length > 0) return online;
   return { reason: offlineReason, message: `the boards that could stand by are offline: ${formatNodeNames(allowed)}` };
-}
-
-/** Lists the boards whose older release prevents a standby. */
-function listBoardsToUpgrade({ placement, site, voters }: ChoiceFacts): readonly Node[] {
-  const olderVoters = voters.filter((node) => !canHaveRole(node));
-  if (olderVoters.length > 0) return olderVoters;
-  const older = site.filter((node) => !canHaveRole(node));
-  // Two deciders may run the pod twice, which must not happen in a larger site.
-  const hasTooFew = site.length - older.length < Math.min(3, site.length);
-  return hasTooFew || older.some(({ metadata }) => metadata.name === placement.pod.spec.nodeName) ? older : [];
 }
 
 function formatNodeNames(nodes: readonly Node[]): string {

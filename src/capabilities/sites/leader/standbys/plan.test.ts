@@ -21,7 +21,6 @@ const pod = podSchema.parse({
 
 interface Board {
   readonly isOffline?: boolean;
-  readonly release?: string;
   readonly has?: object;
   /** The epoch and the holder that it reports. */
   readonly report?: readonly [number, string];
@@ -29,12 +28,11 @@ interface Board {
 }
 
 function buildNodes(boards: Readonly<Record<string, Board>>): readonly Node[] {
-  return Object.entries(boards).map(([name, { isOffline, release = "0.7.0", has, report, problem }]) => {
+  return Object.entries(boards).map(([name, { isOffline, has, report, problem }]) => {
     const annotations = report && standbyReport.entry([{ podUid: "u", epoch: report[0], holder: report[1], problem }]);
     const status = {
       allocatable: { cpu: "4", memory: "1Gi", pods: "110", [stick]: "1", ...has },
       conditions: [{ type: "Ready", status: isOffline ? "Unknown" : "True" }],
-      nodeInfo: { kubeletVersion: `v1.34.0+bramble.${release}` },
     };
     return nodeSchema.parse({ apiVersion: "v1", kind: "Node", metadata: { name, annotations }, status });
   });
@@ -43,7 +41,7 @@ function buildNodes(boards: Readonly<Record<string, Board>>): readonly Node[] {
 function choose(site: readonly Node[], current?: string, more: Partial<ChoiceFacts> = {}) {
   const placement = { pod, volumes: [], namespaceLabels: () => undefined };
   return chooseStandby(
-    { placement, claims: [], classes: [], isPinned: false, site, voters: [], podsOn: () => [], ...more },
+    { placement, claims: [], classes: [], isPinned: false, site, podsOn: () => [], ...more },
     current,
   );
 }
@@ -70,18 +68,9 @@ describe("choosing a standby", () => {
   it.each<[string, Record<string, Board>, string]>([
     ["no memory", { a: {}, b: { has: { memory: "500Mi" } } }, "1 Insufficient memory"],
     ["no device", { a: {}, b: { has: { [stick]: "0" } } }, `1 Insufficient ${stick}`],
-    ["an older holder", { a: { release: "0.6.0" }, b: {} }, "upgrade a"],
-    ["an older neighbour", { a: {}, b: { release: "0.6.0" } }, "upgrade b"],
-    ["an older third board", { a: {}, b: {}, c: { release: "0.6.0" } }, "upgrade c"],
     ["an offline neighbour", { a: {}, b: away }, "are offline: b"],
   ])("explains %s", (_, boards, words) => {
     expect(choose(buildNodes(boards))).toMatchObject({ message: expect.stringContaining(words) });
-  });
-
-  it("names no standby while a voter elsewhere has an older release", () => {
-    const voters = buildNodes({ home: { release: "0.6.0" } });
-    const message = "standbys need release 0.7.0 or newer: upgrade home";
-    expect(choose(buildNodes({ a: {}, b: {} }), "b", { voters })).toEqual({ reason: "OlderRelease", message });
   });
 
   it.each<[Record<string, string>, string]>([
@@ -106,8 +95,8 @@ describe("choosing a standby", () => {
     expect(choose(site, "b")).toEqual({ board: "b" });
   });
 
-  it("gives a large site seven deciders that are online, and no role to an older board", () => {
-    const boards = { a: {}, b: away, c: {}, d: {}, e: {}, f: {}, g: {}, h: {}, i: {}, j: { release: "0.6.0" } };
+  it("gives a large site seven deciders that are online", () => {
+    const boards = { a: {}, b: away, c: {}, d: {}, e: {}, f: {}, g: {}, h: {}, i: {} };
     expect(plan(boards, { standby: undefined, deciders: [] }).step).toMatchObject({
       spec: { epoch: 11, standby: "c", deciders: [..."acdefgh"], followers: ["b", "i"] },
     });
@@ -133,7 +122,6 @@ it.each<[string, Record<string, Board>, string | undefined]>([
   ["both others confirm", { a: calm, b: away, c: calm }, "delete"],
   ["only the holder confirms", { a: calm, b: away, c: away }, undefined],
   ["the holder of two confirms", { a: calm, b: away }, undefined],
-  ["the standby of two has gone back to an older release", { a: calm, b: { release: "0.6.0" } }, "delete"],
   ["the standby has taken over before the withdrawal", { a: calm, b: { report: [9, "b"] } }, "adopt"],
   // An offline holder still has the old order, and needs its neighbours to have one too.
   ["the standby confirms while the holder is offline", { a: away, b: calm, c: calm }, "order"],

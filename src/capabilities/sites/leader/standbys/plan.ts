@@ -8,7 +8,7 @@ import { isTerminating } from "#api/kinds/pod-state.ts";
 import { formatTime, parseTime } from "#api/meta/time.ts";
 import { sameJson } from "#lib/same-json.ts";
 import type { Standby, StandbySpec, StandbyStatus } from "../../contract/standby.ts";
-import { type Choice, canHaveRole, noFitReason, type Problem } from "./choose-standby.ts";
+import { type Choice, noFitReason, type Problem } from "./choose-standby.ts";
 import { describeOfflineHolder, findMajorityProblem, findReadinessProblem, isOnline } from "./readiness.ts";
 import { canRuleOutTakeover, type FindNode, type Tally, tallyReports } from "./tally-reports.ts";
 
@@ -155,7 +155,6 @@ function assignRoles({ pod, order, site }: StandbySnapshot, standby: string | un
     return (isNodeReady(node) ? 1 : 3) + (order.spec.deciders.includes(name) ? 0 : 1);
   };
   const boards = site
-    .filter(canHaveRole)
     .toSorted((one, other) => rank(one) - rank(other) || (one.metadata.name < other.metadata.name ? -1 : 1))
     .map(({ metadata }) => metadata.name);
   if (boards.length < 2) return { podUid, epoch, holder, deciders: [], followers: [] };

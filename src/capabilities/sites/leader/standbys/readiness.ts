@@ -43,8 +43,7 @@ export function findReadinessProblem(spec: StandbySpec, tally: Tally, findNode: 
 
 /** Returns the problem that the standby reports, with a message that names that board at its start. */
 function describeReportedProblem(standby: string, { reason, message }: Problem): Problem {
-  const line = toOneLine(message, reportedLengthMax);
-  return { reason, message: line.startsWith(`${standby} `) ? line : `on ${standby}: ${line}` };
+  return { reason, message: `on ${standby}: ${toOneLine(message, reportedLengthMax)}` };
 }
 
 /** Returns a problem if the deciders that are online could not take over without the holder. */

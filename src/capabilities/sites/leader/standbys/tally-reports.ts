@@ -1,9 +1,8 @@
 /** Reads the deciders' reports on one order, and counts them so that one false report moves no pod. Pure. */
-import { isNodeReady, type Node } from "#api/kinds/node.ts";
+import type { Node } from "#api/kinds/node.ts";
 import { memoize } from "#lib/memoize.ts";
 import type { StandbySpec } from "../../contract/standby.ts";
 import { type StandbyReportEntry, standbyReport } from "../../contract/standby-report.ts";
-import { canHaveRole } from "./choose-standby.ts";
 
 export type FindNode = (name: string) => Node | undefined;
 
@@ -51,10 +50,6 @@ export function canTakeOver({ standby = "", deciders }: StandbySpec, boards: rea
 export function canRuleOutTakeover(spec: StandbySpec, boards: readonly string[], findNode: FindNode): boolean {
   const { standby = "", deciders } = spec;
   const others = deciders.filter((board) => !boards.includes(board));
-  return isUnableToTakeOver(findNode(standby)) || boards.includes(standby) || !canTakeOver(spec, others);
-}
-
-/** A standby that has left the fleet, or has gone back to an older release, never confirms a withdrawal. */
-function isUnableToTakeOver(standby: Node | undefined): boolean {
-  return standby === undefined || (isNodeReady(standby) && !canHaveRole(standby));
+  // A standby that has left the fleet never confirms a withdrawal.
+  return findNode(standby) === undefined || boards.includes(standby) || !canTakeOver(spec, others);
 }

@@ -20,8 +20,8 @@ export const backupHoldings: HoldingFinder = {
     const idsOf = (some: readonly PersistentVolumeClaim[]) =>
       some.map(({ metadata }) => dataHolding("claim", metadata.namespace ?? "", metadata.name).id);
     const own = claims.filter((claim) => ownBoardOf(claim) === board.name);
-    // A board saves its own claims with its own password, and no backup has temporary ones. Release 0.9.0 saved the
-    // claims of an image's VOLUMEs with the main password, and they may be that old.
+    // A board saves its own claims with its own password, and no backup has temporary ones. The claims of an image's
+    // VOLUMEs may be older than the board's repository, and so may have been saved with the main password.
     const named = own.filter((claim) => perBoardVolumeOf(claim) !== undefined);
     const harmless = new Set(idsOf([...named, ...claims.filter(isTemporaryClaim)]));
     const rest = { ...board, holdings: board.holdings.filter(({ id }) => !harmless.has(id)) };

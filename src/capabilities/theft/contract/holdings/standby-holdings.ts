@@ -1,5 +1,3 @@
-/** The Secrets and claims that a stolen board had because of standbys. */
-import { ApiError } from "#api/api-error.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { type Standby, standbyResource } from "#capabilities/sites/contract/standby.ts";
 import { type HoldingFinder, holdingsOfPods } from "../holding.ts";
@@ -15,11 +13,7 @@ export function selectStandbyPods(board: string, orders: Iterable<Standby>, pods
 export const standbyHoldings: HoldingFinder = {
   subject: "pods of standbys",
   async find({ name, list }) {
-    const orders = await list(standbyResource).catch((error: unknown) => {
-      // A voter of an earlier release does not have the kind.
-      if (error instanceof ApiError && error.code === 404) return [];
-      throw error;
-    });
+    const orders = await list(standbyResource);
     return orders.length === 0 ? [] : holdingsOfPods(selectStandbyPods(name, orders, await list(podResource)));
   },
 };

@@ -1,9 +1,10 @@
 /** Sends and keeps the copies of volumes on one board (`docs/design/claim-copies.md`). */
 
 import { messageOf } from "#lib/errors.ts";
+import { copyReportFormat } from "#previous-release/contract/copy-report-format.ts";
 import type { CopyAge } from "#protocol/telemetry/carriers.ts";
 import { unreadablePlanText } from "../../contract/copy-plan.ts";
-import { type CopyReport, copyReportFormat } from "../../contract/copy-report.ts";
+import type { CopyReport } from "../../contract/copy-report.ts";
 import type { SitePod } from "../../contract/standby-claims.ts";
 import type { StandbyVolumeState } from "../claims-of-standbys.ts";
 import type { CopyLink } from "../transfer/ports.ts";
@@ -113,7 +114,7 @@ export class BoardCopies {
   get reports(): ReadonlyMap<string, CopyReport> {
     const reports = new Map<string, CopyReport>();
     const add = (name: string, report: CopyReport) =>
-      reports.set(name, { ...reports.get(name), ...report, format: copyReportFormat });
+      reports.set(name, { ...reports.get(name), ...report, ...copyReportFormat });
     for (const [name, { report }] of this.#duties) {
       const sameMoment = this.#moments.volumesOfSameMoment(name);
       if (report !== undefined) add(name, { ...report, ...(sameMoment.length > 0 && { sameMoment }) });

@@ -52,7 +52,7 @@ export class CopyChecks {
     };
   }
 
-  /** Whether a move may turn this copy into the volume. A leader of release 0.6.0 does not check this itself. */
+  /** Whether a move may turn this copy into the volume. */
   get isReadyForMove(): boolean {
     return this.#verified.has(forMove) && this.#damage === undefined;
   }
@@ -97,13 +97,12 @@ export class CopyChecks {
   ): Promise<T> {
     const isLast = offer.lastPass !== undefined;
     // Includes the verification requests in the source's offer, which this board may not have received yet.
-    const requests = new Set([...this.#requests, ...(offer.verify ?? []), ...(isLast ? [forMove] : [])]);
+    const requests = new Set([...this.#requests, ...offer.verify, ...(isLast ? [forMove] : [])]);
     this.#verified = this.#verified.intersection(requests);
     const isFull = this.#verified.size < requests.size;
-    const canCompare = offer.verify !== undefined;
-    const needsStatus = this.#damage !== undefined || (this.#lacksSums && canCompare && !isLast);
-    const result = await pass({ before: isFull ? "content" : needsStatus ? "status" : undefined, canCompare, isLast });
-    if (this.#sourceDamage?.epoch !== offer.epoch || (isFull && canCompare)) this.#sourceDamage = undefined;
+    const needsStatus = this.#damage !== undefined || (this.#lacksSums && !isLast);
+    const result = await pass({ before: isFull ? "content" : needsStatus ? "status" : undefined, isLast });
+    if (this.#sourceDamage?.epoch !== offer.epoch || isFull) this.#sourceDamage = undefined;
     if (result.findings === undefined) return result;
     const { damage, repaired, sourceDamage } = result.findings;
     this.#lacksSums = false;

@@ -10,13 +10,13 @@ import type { CopyLink } from "../transfer/ports.ts";
 export const offerSchema = z.object({
   volume: z.string(),
   epoch: z.int(),
-  /** The position of the volume; null if the source cannot store one. Releases before 0.8.0 omit this. */
-  position: positionSchema.nullable().optional(),
+  /** The position of the volume; null if the source cannot store one. */
+  position: positionSchema.nullable(),
   /** Set only in the last pass of a move: the `round` number of the volume's copy plan. */
   lastPass: z.int().optional(),
-  /** The verification requests that the source has seen. Release 0.6.0 omits this: it cannot compare checksums. */
-  verify: z.array(z.string()).readonly().optional(),
-  /** Identifies a pass of `size` volumes, which the keeper accepts all or none. Release 0.6.0 ignores this. */
+  /** The verification requests that the source has seen. */
+  verify: z.array(z.string()).readonly(),
+  /** Identifies a pass of `size` volumes, which the keeper accepts all or none. */
   group: z.object({ id: z.string(), size: z.int() }).optional(),
   /** The current time on the source's clock, which also gives the copy its timestamp. */
   nowMs: z.number(),

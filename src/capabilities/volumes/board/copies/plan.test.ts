@@ -39,12 +39,11 @@ it.each<[string, Parameters<typeof judgePass>[0], string]>([
   ["data that cannot store one", { epoch: 2, position: null }, "refuse"],
   ["older data that a person has chosen", { epoch: 2, position: chosen }, "replace"],
   ["older data on a board that the fleet has chosen", { epoch: 3, position: cloned }, "replace"],
-  ["an earlier release", { epoch: 2 }, "update"],
-  ["an earlier release under the plan of a restored fleet", { epoch: 1 }, "refuse"],
 ])("a keeper judges a pass of %s", (_, offer, verdict) => {
   expect(judgePass(offer, { epoch: 2, position: copied })).toBe(verdict);
 });
 
-it("the copy of an earlier release takes passes", () => {
+it("a copy without a position takes the passes of its epoch, and none of an earlier one", () => {
   expect(judgePass({ epoch: 2, position: cloned }, { epoch: 2, position: undefined })).toBe("update");
+  expect(judgePass({ epoch: 1, position: cloned }, { epoch: 2, position: undefined })).toBe("refuse");
 });

@@ -46,12 +46,11 @@ export function explainPassRefusal(
  * because it has changes that the volume lacks.
  */
 export function judgePass(
-  offer: { readonly epoch: number; readonly position?: Position | null | undefined },
+  offer: { readonly epoch: number; readonly position: Position | null },
   copy: { readonly epoch: number; readonly position: Position | undefined },
 ): "update" | "replace" | "refuse" {
-  // Only the epoch orders the data of earlier releases.
-  if (offer.position === undefined || copy.position === undefined)
-    return copy.epoch > offer.epoch ? "refuse" : "update";
+  // Only the epoch orders a copy without a position.
+  if (copy.position === undefined) return copy.epoch > offer.epoch ? "refuse" : "update";
   const position = offer.position ?? undefined;
   if (isAtLeast(position, copy.position)) return "update";
   // A later epoch is the fleet's decision for another board's data. The epoch of a copy whose record was lost is 0.

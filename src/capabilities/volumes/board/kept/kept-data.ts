@@ -132,7 +132,7 @@ export class KeptData {
   async #keep(pod: Pod, update: string, orders: readonly OrderedVolume[], signal: AbortSignal): Promise<void> {
     const about = { update, workload: workloadOf(pod), from: readReplacedImages(pod, update) };
     const earlier = orders.flatMap(({ volume }) => this.#records.find(volume.metadata.name) ?? []);
-    // If an earlier release has started the pod, the data from before the update is gone.
+    // If the pod has started already, the data from before the update is gone.
     if (await this.#options.hasStarted(pod)) {
       if (earlier.some((record) => record.update === update)) return;
       const volumes = orders.map(({ volume }) => ({ name: volume.metadata.name, entry: "", inode: "" }));
@@ -165,7 +165,7 @@ export class KeptData {
     if (step === "forget") return this.#records.remove(record);
     const own = all.filter((each) => this.#records.find(each.volume.metadata.name) === record);
     for (const { directory } of own) await this.#options.directories.trash.read(dirname(directory));
-    // A board that had gone back to an earlier release may have started the pod without asking.
+    // A return would replace the data under a pod that has started already.
     const mayReturn = step === "return" && !(await this.#options.hasStarted(pod));
     if (mayReturn && record.state === "returning") return this.#return(record, own);
     // On an older clone of the card, the record is older too. A return would count as a choice over the newer data.

@@ -15,7 +15,7 @@ export const keptRecordSchema = z.object({
   beside: z.array(z.string()),
   /** `trial`: only the new version has had the volumes since, and it is not known to have worked. */
   state: z.enum(["trial", "kept", "returning", "returned", "offered"]),
-  /** Each writer of the trial was seen to end by itself soon after its start. False while one runs; 0.8.0 wrote none. */
+  /** Each writer of the trial was seen to end by itself soon after its start. False while one runs; absent if unknown. */
   hasOnlyCrashed: z.boolean().optional(),
   /** Set for the claims of several services: the round of the leader's order. No pod's start changes their data. */
   round: z.int().optional(),

@@ -1,4 +1,4 @@
-/** Stores the position of a directory in a file of its own, which earlier releases leave as it is. */
+/** Stores the position of a directory in a file of its own. */
 import { readFile, stat, unlink } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { siblingPath } from "#agent/volumes/make-path.ts";
@@ -27,7 +27,7 @@ export function createPositionFiles(calls: DiskCalls): PositionFiles {
   };
 }
 
-/** A copy has the file inside, so that it goes with the copy under any release. A volume has only its users' files. */
+/** A copy has the file inside, so that it goes with the copy. A volume has only its users' files. */
 function positionPath(directory: string): string {
   const isCopy = basename(directory).startsWith(copyPrefix);
   return isCopy ? join(directory, "position") : siblingPath(directory, positionPrefix);

@@ -51,7 +51,7 @@ export class StartGate {
   /** Returns `claimed` with a `prepare` that throws `StepError` (`FailedMount`) while the volume is behind. */
   guard(claimed: ClaimVolume, volume: PersistentVolume, pod: Pod, claim: PodClaim): ClaimVolume {
     const directory = claimed.ownDirectory;
-    // A second directory that an earlier release has created is not the volume, and has no position.
+    // A second directory of another board's volume is not the volume, and has no position.
     const isHere = volume.metadata.labels?.[boardLabel] === pod.spec.nodeName || getCopyPlan(volume) !== undefined;
     if (directory === undefined || !isHere) return claimed;
     return {

@@ -40,8 +40,6 @@ export interface PassFindings {
 export interface PassChecks {
   /** The check to run before the pass, which repairs any damage. `status` reads only changed or unchecked entries. */
   readonly before?: "status" | "content" | undefined;
-  /** The source can send checksums of its content. Release 0.6.0 cannot. */
-  readonly canCompare?: boolean;
   /** True in the last pass of a move, which checks file metadata in parallel and skips checksums. */
   readonly isLast?: boolean;
 }

@@ -9,7 +9,7 @@ export interface Seal {
   readonly sum: string | undefined;
 }
 
-/** The seal of an entry without checksums: release 0.6.0 records none, and a power cut may lose the newest. */
+/** The seal of an entry without checksums, as after a power cut, which may lose the newest. */
 export const noSeal: Seal = { mark: undefined, sum: undefined };
 /** The value that is used as the checksum of an unreadable file. */
 export const unreadable = "unreadable";

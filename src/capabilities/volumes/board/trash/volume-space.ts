@@ -81,7 +81,7 @@ export class VolumeSpace implements ArrivalSpace {
     const { clock, directory, namespace } = this.#options;
     if (!isOnlyData(entry, clock.monotonicMs())) return true;
     const { origin, name } = entry.note;
-    // Release 0.8.0 noted no origin for single files.
+    // If the note of a single file has no origin, its name tells the volume.
     return origin === undefined ? name === trashedFilePrefix + basename(directory) : origin.namespace === namespace;
   }
 

@@ -3,14 +3,14 @@
  * pods, and cleans up. Every action may be repeated, so that another leader can continue after any of them. Pure.
  */
 
-import { declaresFeature, lacksFeature } from "#api/declared-features.ts";
+import { declaresFeature } from "#api/declared-features.ts";
 import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "#api/kinds/volume-move.ts";
 import { explainOtherBoard } from "#api/rules/volumes/per-board-claims.ts";
 import { getCopyPlan } from "../copy-plan.ts";
-import { forMove, forMoveWithId, isTooOldToVerifyCopies, isVerified } from "../copy-verification.ts";
+import { forMove, forMoveWithId, isVerified } from "../copy-verification.ts";
 import { describeHold } from "../operations/claim-holds.ts";
 import { formatMoveReason, type Hold, isHeldBy, readHold } from "../operations/released-holds.ts";
 import { boardOf, type FleetState, findNode, listPodsOf, type Member, nameOf } from "./fleet-state.ts";
@@ -90,7 +90,7 @@ export function isStatusOf(order: MoveOrder, status: MoveStatus | undefined): bo
 function planStart({ fleet, volume, isStored }: MoveFacts, order: MoveOrder): MoveStep {
   const members = listMovingVolumes(fleet, volume, order).moving;
   const from = boardOf(volume) ?? "";
-  const note = order.archive === "Always" ? undefined : findNeedForArchive(fleet, from, order.to, members, isStored);
+  const note = order.archive === "Always" ? undefined : findNeedForArchive(members, isStored);
   const status: MoveStatus = {
     id: order.id,
     from,
@@ -119,17 +119,7 @@ function planStart({ fleet, volume, isStored }: MoveFacts, order: MoveOrder): Mo
   return { actions: [{ type: "checkPods", pods: listPodsOf(fleet, members) }], status };
 }
 
-function findNeedForArchive(
-  fleet: FleetState,
-  from: string,
-  to: string,
-  members: readonly Member[],
-  isStored: boolean,
-): string | undefined {
-  const source = findNode(fleet, from);
-  const target = findNode(fleet, to);
-  if (target && isTooOldToVerifyCopies(target)) return `${to} has an earlier release, which cannot verify a copy`;
-  if (source && lacksFeature(source, "ClaimCopies")) return `${from} has an earlier release, which sends no copies`;
+function findNeedForArchive(members: readonly Member[], isStored: boolean): string | undefined {
   const isClaimless = members.some(({ claim }) => claim === undefined);
   return isClaimless && !isStored ? "the leader cannot copy a volume without a claim" : undefined;
 }

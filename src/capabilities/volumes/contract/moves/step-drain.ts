@@ -27,7 +27,7 @@ export async function stepDrain(
   const unchangedMs = stopwatch.unchangedMs(`drain ${name}`, node.status.drain);
   const seenId = orders.isStored ? order?.id : undefined;
   const othersLeft =
-    order === undefined ? [] : await Promise.all(otherData.map((data) => data.listLeft(session, node, seenId)));
+    order === undefined ? [] : await Promise.all(otherData.map((data) => data.listLeft(session, node, order.id)));
   const unanswered = seenId === undefined ? [] : otherData.flatMap((data) => data.findUnanswered?.(node, seenId) ?? []);
   const step = planDrainStep({ fleet, node, otherDataLeft: othersLeft.flat(), unanswered, orderedMs, unchangedMs });
   for (const move of step.moves) await orders.saveMoveOrder(move.volume, move.order);

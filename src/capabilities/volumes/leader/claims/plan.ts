@@ -7,7 +7,6 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { isPodFinished } from "#api/kinds/pod-state.ts";
 import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
 import { dataSourceOf } from "#api/rules/volumes/data-source.ts";
-import { explainUnknownFolders, formerFolderOfNamespace, hasFormerFolders } from "#api/rules/volumes/former-folders.ts";
 import { isTiedByUse, listUsedBoards } from "#api/rules/volumes/host-path-boards.ts";
 import { diskBytes, findBestVolume, isReservedFor, storageBytes } from "#api/rules/volumes/matching-volume.ts";
 import { perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
@@ -22,6 +21,11 @@ import {
   usedOnAnnotation,
 } from "#api/volume-names.ts";
 import { sameJson } from "#lib/same-json.ts";
+import {
+  explainUnknownFolders,
+  formerFolderOfNamespace,
+  hasFormerFolders,
+} from "#migrations/contract/former-folders.ts";
 import { buildLocalVolume, findStorageClassProblem } from "../../contract/local-volume.ts";
 import { createdAnnotation } from "../../contract/volume-names.ts";
 import { claimMetadataAnnotation, serializeClaimMetadata } from "../../contract/volume-origin.ts";
@@ -53,7 +57,7 @@ export interface ClaimSnapshot {
   /** For a clone, the original claim. */
   readonly source?: PersistentVolumeClaim | undefined;
   readonly nodes: ReadonlyMap<string, Node>;
-  /** Whether a backup has the claim's data from a folder of release 0.9.0. */
+  /** Whether a backup has the claim's data from the folder that it takes over. */
   readonly hasSavedFolder?: () => boolean;
 }
 
@@ -262,7 +266,7 @@ export function planVolume(
   const { claimRef } = volume.spec;
   const phase =
     claimRef === undefined || claimRef.uid === undefined ? "Available" : claim === undefined ? "Released" : "Bound";
-  // The record comes before the phase: it tells this volume from one that an earlier release has bound.
+  // The record comes before the phase: a volume that is bound without one is not tied to any board.
   if (phase === "Bound" && volume.status.phase !== phase && isTiedByUse(volume) && boardsWithData(volume) === undefined)
     return { step: "noteBoards", boards: [] };
   if (volume.status.phase !== phase) return { step: "setPhase", phase };
@@ -296,7 +300,7 @@ function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: V
     return known === undefined || boards.length > known.length ? { step: "noteBoards", boards } : { step: "none" };
   }
   if (phase !== "Released") return { step: "none" };
-  // If no boards are recorded, keep the data. Earlier releases did so, and users may rely on that.
+  // Without a record, it is unknown which boards have the claim's data, so it is kept.
   if (known === undefined) {
     return {
       step: "explain",

@@ -23,7 +23,6 @@ import {
 import {
   areCopiesFromSameMoment,
   claimNames,
-  findBoardWithoutGroupSupport,
   findPreviousBoard,
   hasPlan,
   listClaimsWithoutWayBack,
@@ -31,7 +30,6 @@ import {
   listCopiedSiblings,
   listTiedVolumes,
   type Member,
-  siblingsWithCopyOn,
 } from "./group.ts";
 import { findPromotionCandidates } from "./promotion.ts";
 
@@ -173,14 +171,6 @@ function adjustForGroup(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): C
     const text = `no board keeps the copies of this claim and of ${claimNames(copied)}, ${tie}: give all the same ${copyBoardsAnnotation}, and see their conditions`;
     return listCopiedCompanions(facts).length === 0 || isNeeded ? falseCondition("Apart", text) : adding(text);
   }
-  const earlier =
-    siblingsWithCopyOn(facts, shared).length === copied.length
-      ? findBoardWithoutGroupSupport(facts, shared)
-      : undefined;
-  if (earlier !== undefined)
-    return adding(
-      `the copies of ${claimNames(copied)} are from different points in time, until ${earlier} has release 0.7.0`,
-    );
   return falseCondition(
     "Copying",
     `the copy on ${shared} is not yet from the same point in time as those of ${claimNames(copied)}`,
@@ -230,10 +220,7 @@ function keeperProblemCondition(facts: CopyFacts, plan: CopyPlan, keeper: string
     return falseCondition("Stale", facts.hold === undefined ? stale : `${stale}; the claim is held (${facts.hold})`);
   if (copy?.epoch === plan.epoch) return undefined;
   const silent = [plan.source, keeper].find((board) => facts.boards.get(board)?.report === undefined);
-  return falseCondition(
-    "Copying",
-    silent ? `waiting for ${silent}, which needs release 0.6.0 or later` : `copying to ${keeper}`,
-  );
+  return falseCondition("Copying", silent ? `waiting for ${silent} to report` : `copying to ${keeper}`);
 }
 
 function describeCopy(facts: CopyFacts, keeper: string): string {

@@ -3,11 +3,11 @@
 import { nodeResource } from "#api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
-import { formerFoldersAnnotation } from "#api/rules/volumes/former-folders.ts";
 import { buildReducedObject } from "#boards/fleet-part/reductions.ts";
 import { volumeForBoard } from "#boards/slice/reductions.ts";
 import type { SliceExtension } from "#boards/slice-extension.ts";
 import { oldAndNewObjects } from "#client/define-controller.ts";
+import { formerFoldersAnnotation } from "#migrations/contract/former-folders.ts";
 import { getCopyPlan, hasUnreadablePlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
 import { readCopyReports } from "../../contract/copy-report.ts";
 import { findSearchOrder, isSearched } from "../../contract/search-order.ts";

@@ -57,9 +57,8 @@ describe("a move to b", () => {
     expect(decide({ ...scene, b: { ...verified, damage } })).toMatchObject({ source: "a", stage: "lastPass" });
   });
 
-  it("is refused if b confirms the last pass without a verification, as release 0.6.0 does", () => {
-    const news = expect.stringContaining("--archive");
-    expect(decide({ ...scene, b: { round: 1 } })).toMatchObject({ source: "a", moveTo: undefined, news });
+  it("waits if b confirms the last pass without a verification", () => {
+    expect(decide({ ...scene, b: { round: 1 } })).toMatchObject({ source: "a", stage: "lastPass" });
   });
 
   it("keeps a damaged original aside, and does not overwrite the intact files on c", () => {

@@ -1,7 +1,6 @@
 /** Decides how damage that boards find affects a move and the claim's condition. Pure. */
 
 import type { CopyPlan } from "../../contract/copy-plan.ts";
-import { forMove } from "../../contract/copy-verification.ts";
 import { stateOf } from "../../contract/volume-state.ts";
 import { type CopyFacts, getReport } from "./facts.ts";
 
@@ -35,9 +34,5 @@ export function moveRefusalReason(facts: CopyFacts, plan: CopyPlan, to: string):
   const better = keepersWithIntactFiles(facts, plan);
   if (better.length > 0 && !better.includes(to))
     return `the volume on ${plan.source} is damaged, and its copy on ${better[0]} is not: move it there first`;
-  const { copy } = getReport(facts, to);
-  // A last pass without verification means an old release: from 0.7.0 on, boards report both together.
-  if (copy?.round === plan.round && copy.verified?.includes(forMove) !== true)
-    return `${to} cannot verify its copy: upgrade it to release 0.7.0 or later, or move the claim with --archive`;
   return undefined;
 }

@@ -17,12 +17,10 @@ export interface CopyBoard {
   readonly isCordoned: boolean;
   /** The claim's pods would start on this board: each has a controller that recreates it, and may run there. */
   readonly runsPods: boolean;
-  /** The board's last report on this volume, even if offline. Undefined without a role, or with an old release. */
+  /** The board's last report on this volume, even if offline. Undefined without a role. */
   readonly report: CopyReport | undefined;
   /** True if the board's report on this volume is, or may be, unreadable. */
   readonly isUnreadable?: boolean;
-  /** The board has a release whose reports do not name the orders that they answer. */
-  readonly lacksNamedAnswers?: boolean;
 }
 
 export interface CopyFacts {
@@ -46,7 +44,7 @@ export interface CopyFacts {
   readonly hold: string | undefined;
   /** The board to which a user has asked to move the volume. */
   readonly moveTo: string | undefined;
-  /** The ID of the move that is under way, unless a command runs it. */
+  /** The ID of the move that is under way. */
   readonly moveId?: string | undefined;
   /** The claims that must move together with this one. */
   readonly moveWith?: readonly string[] | undefined;

@@ -1,6 +1,5 @@
 /** Reads the facts about a volume's copies from the fleet's objects. Pure. */
 
-import { lacksFeature } from "#api/declared-features.ts";
 import type { Node } from "#api/kinds/node.ts";
 import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
@@ -112,7 +111,6 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
     runsPods: areReplaced && canRunPodsOn(pods, node),
     report: readCopyReports(node).get(name),
     isUnreadable: hasUnreadableReport(node, name),
-    lacksNamedAnswers: lacksFeature(node, "NamedAnswers"),
   });
   const { namespace = "", name: claimName = "" } = volume.spec.claimRef ?? {};
   const source = fleet.nodes.find(({ metadata }) => metadata.name === labels?.[boardLabel]);

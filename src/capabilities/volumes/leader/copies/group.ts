@@ -98,14 +98,6 @@ export function areCopiesFromSameMoment(members: readonly CopyFacts[], keeper: s
   return areFromSameMoment(new Map(members.map((member) => [member.volume, getReport(member, keeper)])));
 }
 
-/** Returns the volume's board or `keeper` if it runs release 0.6.0, which copies each volume separately. */
-export function findBoardWithoutGroupSupport({ boards, board }: CopyFacts, keeper: string): string | undefined {
-  return [board, keeper].find((name) => {
-    const report = boards.get(name)?.report;
-    return report !== undefined && report.format === undefined;
-  });
-}
-
 export function claimNames(members: readonly CopyFacts[]): string {
   return members.map(({ claim }) => claim).join(", ");
 }

@@ -137,8 +137,7 @@ function canDropCopy(facts: CopyFacts, plan: CopyPlan, keeper: string, chosen: r
 
 /** Whether the source has confirmed that it has the data, as it must before the last copy is dropped. */
 function hasSourceConfirmedData({ boards }: CopyFacts, { source }: CopyPlan): boolean {
-  const report = boards.get(source)?.report;
-  return report !== undefined && (report.hasData === true || report.format === undefined);
+  return boards.get(source)?.report?.hasData === true;
 }
 
 /**

@@ -202,9 +202,8 @@ describe("the last copy", () => {
   });
 
   it("goes only when the source has looked at its directory since", () => {
-    expect(decide({ ...withSource({ format: 2 }), annotations: none })).toMatchObject(unchanged);
-    expect(decide({ ...withSource({ format: 2, hasData: true }), annotations: none }).dropped).toEqual(["b"]);
-    expect(decide({ ...withSource({}), annotations: none }).dropped, "a source of 0.6.0").toEqual(["b"]);
+    expect(decide({ ...withSource({}), annotations: none })).toMatchObject(unchanged);
+    expect(decide({ ...withSource({ hasData: true }), annotations: none }).dropped).toEqual(["b"]);
   });
 
   it("stays, and so does a former directory, when a retained volume is deleted", () => {
@@ -280,8 +279,8 @@ describe("after the loss of its board, a claim with promote-after", () => {
 
 describe("two claims of one pod", () => {
   const annotations = { "bramble.io/promote-after": "1m" };
-  const reportOfCopy = (...sameMoment: string[]) => ({ format: 2, isKept: true, copy: { epoch: 1 }, sameMoment });
-  const a = { report: { format: 2 }, logs: { format: 2 } };
+  const reportOfCopy = (...sameMoment: string[]) => ({ isKept: true, copy: { epoch: 1 }, sameMoment });
+  const a = { report: {}, logs: {} };
   const together = { report: reportOfCopy("pv-logs"), logs: reportOfCopy("pv-data") };
   const apart = { report: reportOfCopy(), logs: reportOfCopy() };
   const scene = { plan: { keepers: ["b"] }, sibling: { keepers: ["b"] }, annotations, siblingAnnotations: annotations };
@@ -302,12 +301,11 @@ describe("two claims of one pod", () => {
     expect(decide({ ...split, siblingAnnotations: { "bramble.io/copy-boards": "c" } }).keepers).toEqual(["b", "c"]);
   });
 
-  it("are promoted by themselves only if their copies show one moment, or boards of 0.6.0 cannot tell", () => {
+  it("are promoted by themselves only if their copies show one moment", () => {
     const lost = { ...a, awayMs: 60_000 };
     expect(decide({ ...scene, boards: { a: lost, b: together } }).stage).toBe("choosing");
     const { stage, condition } = decide({ ...scene, boards: { a: lost, b: apart } });
     expect([stage, condition?.message]).toEqual([undefined, expect.stringContaining("are from different moments")]);
-    expect(decide({ ...scene, boards: { a: { awayMs: 60_000 }, b: apart } }).stage).toBe("choosing");
   });
 
   it.each([undefined, 1])("go back together after a failed takeover (old board away for %s ms)", (awayMs) => {

@@ -17,7 +17,6 @@ import {
 import {
   areCopiesFromSameMoment,
   findBoardToGoBackTo,
-  findBoardWithoutGroupSupport,
   hasPlan,
   listCopiedCompanions,
   listPromotedAlong,
@@ -93,9 +92,7 @@ function findAutomaticCandidates(own: Member): Candidates {
     ],
     [
       "the copies of its application's claims are from different moments",
-      (board) =>
-        areCopiesFromSameMoment([own, ...siblings, ...listPromotedAlong(own, board)], board) ||
-        findBoardWithoutGroupSupport(own, board) !== undefined,
+      (board) => areCopiesFromSameMoment([own, ...siblings, ...listPromotedAlong(own, board)], board),
     ],
   ];
   let left = keepersWithCompleteCopy(own, plan);

@@ -4,7 +4,7 @@ import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { isPromotionOfPlan } from "../../contract/copy-plan.ts";
 import type { StandbyRoles } from "../../contract/volume-additions.ts";
 import { isTakingOver, stateOf } from "../../contract/volume-state.ts";
-import { answerMsMax, type CopyFacts, getReport, isReady } from "./facts.ts";
+import { type CopyFacts, getReport, isReady } from "./facts.ts";
 
 /** Lists the roles for all pods that use a claim of the group. */
 export function listRoles(facts: CopyFacts): readonly StandbyRoles[] {
@@ -54,10 +54,7 @@ export function isStandbyOverruled(facts: CopyFacts, plan: CopyPlan): boolean {
 
 /** Whether the standby is known not to have promoted its copy for the pod that is gone. */
 function hasStoodDown(facts: CopyFacts, { standby, keepers }: CopyPlan, board: string): boolean {
-  if (!keepers.includes(board) || getReport(facts, board).stoodDown === standby?.pod) return true;
-  // An earlier release reports only a promotion, so its silence has to count.
-  const isSilent = standby?.isAsked === true && isReady(facts, board) && facts.roundMs >= answerMsMax;
-  return isSilent && facts.boards.get(board)?.lacksNamedAnswers === true;
+  return !keepers.includes(board) || getReport(facts, board).stoodDown === standby?.pod;
 }
 
 /** Finds the standby that promotes the group's copies in place of the leader, or may have done so unseen. */

@@ -49,7 +49,6 @@ function decide(position: Position, boards: Record<string, Board>, asked: Record
     pods: [],
     reports: new Map(nodes.map((node) => [node.metadata.name, volumeReportOf(node)])),
     instances: listDataInstances({ ...fleet, claim: name, volumeName: "pv" }),
-    isCounted: true,
     isReplaced: false,
     standbysWithOwnData: [],
   };
@@ -140,14 +139,13 @@ it("an older stray changes nothing, and is offered a claim of its own", () => {
   expect(warning?.advice).toMatch(/an older state.*`bramble volume adopt s --as data-s`/);
 });
 
-it("the fleet follows the volume's board, but not a clone that has counted further, nor an earlier release", () => {
+it("the fleet follows the volume's board, but not a clone that has counted further", () => {
   const further = stepPosition(stepPosition(old, "x"), "x");
   const reporting = (entry: object) =>
     decide(later, { b3: { positions: [{ volume: "pv", id: "own", ...entry }] } }).facts;
   expect(choosePosition(reporting({ position: moved }))).toEqual(moved);
   expect(choosePosition(reporting({ position: further, behind: "diverged" }))).toEqual(later);
   expect(choosePosition(reporting({ position: further }))).toEqual(later);
-  expect(choosePosition({ ...reporting({ position: moved }), isCounted: false })).toBeUndefined();
 });
 
 it("a standby that the claim's copy-boards rule out gets no copy", () => {

@@ -21,7 +21,7 @@ function reportsOf(byBoard: Readonly<Record<string, Partial<VolumeReport>>>): Vo
 
 function factsWith(change: Partial<VolumeFacts>): VolumeFacts {
   const reports = reportsOf({ b1: {} });
-  const positions = { instances: [], isCounted: true, standbysWithOwnData: [] };
+  const positions = { instances: [], standbysWithOwnData: [] };
   return {
     volume: volumeWith({}),
     board: "b1",

@@ -26,8 +26,6 @@ export interface VolumeFacts {
   readonly reports: ReadonlyMap<string, VolumeReport | undefined>;
   /** The known instances of the volume's data, best first. */
   readonly instances: readonly DataInstance[];
-  /** False while the volume's board has a release without positions. */
-  readonly isCounted: boolean;
   /** True from the replacement of the volume's board until its successor reports. */
   readonly isReplaced: boolean;
   /** The boards that report a promotion as a standby. The planner of copies decides on their data. */
@@ -47,7 +45,7 @@ export function planAnnotations(facts: VolumeFacts): Readonly<Record<string, str
   };
 }
 
-/** Whether the volume may have had a directory. Old, removed and replaced boards may not have reported it. */
+/** Whether the volume may have had a directory. Removed and replaced boards may not have reported it. */
 function mayHaveHadDirectory({ volume, board, pods, reports, isReplaced }: VolumeFacts): boolean {
   const hasStarted = ({ spec, status }: Pod) =>
     spec.nodeName === board &&
@@ -82,8 +80,6 @@ export function needsReplacedData({ volume, claim }: VolumeFacts): boolean {
  */
 export function choosePosition(facts: VolumeFacts): Position | undefined {
   const { volume, board, reports, instances, standbysWithOwnData } = facts;
-  // An earlier release writes and replaces data without counting.
-  if (!facts.isCounted) return undefined;
   const own = reports.get(board)?.positions.find((entry) => entry.volume === volume.metadata.name);
   const reported = own?.behind === undefined ? own?.position : undefined;
   const remembered = volume.status.position;

@@ -1,6 +1,5 @@
 /** Records on each provisioned volume how far its data has got, and reports missing or older data on the claim. */
 
-import { lacksFeature } from "#api/declared-features.ts";
 import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
@@ -76,7 +75,6 @@ export function volumeDataController<T extends ApiObject>(
         nodes: allNodes,
         backups,
       }),
-      isCounted: node === undefined || !lacksFeature(node, "Positions"),
       isReplaced: node !== undefined && isReplaced(node),
       standbysWithOwnData: allNodes.filter(hasPromoted).map(({ metadata }) => metadata.name),
     };
@@ -142,7 +140,7 @@ export function volumeDataController<T extends ApiObject>(
 function listUsedFacts(node: Node): readonly unknown[] {
   const { annotations = {} } = node.metadata;
   const reports = [volumeReportAnnotation, copyReportsAnnotation].map((key) => annotations[key] ?? "");
-  return [...reports, isNodeReady(node), isReplaced(node), lacksFeature(node, "Positions")];
+  return [...reports, isNodeReady(node), isReplaced(node)];
 }
 
 function isReplaced({ status }: Node): boolean {

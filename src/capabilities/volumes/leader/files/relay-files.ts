@@ -1,6 +1,5 @@
 /** Passes a request for a claim's files, and its content, between the client and the claim's board. */
 import { ApiError } from "#api/api-error.ts";
-import { firstReleases, lacksFeature } from "#api/declared-features.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
@@ -166,10 +165,6 @@ async function findFilesBoard(
   if (node === undefined)
     throw new UsageError(
       `the board ${board}, which had the files of ${name}, has left the fleet: see \`bramble describe pvc ${name} -n ${namespace}\``,
-    );
-  if (lacksFeature(node, "VolumeFiles"))
-    throw new UsageError(
-      `the board ${board} cannot serve a claim's files before release ${firstReleases.VolumeFiles}: upgrade it, or use \`bramble volume save\` and \`restore\``,
     );
   return { board, volume: volume.metadata.name, claimUid: claim.metadata.uid ?? "" };
 }

@@ -149,7 +149,7 @@ it("a verification repairs owners and extended attributes", async () => {
   await run("mkdir folder; echo 1 >file; setfattr -n user.mark -v 1 folder");
   await copy();
   await run(`cd ${files}; chown 7:7 file; setfattr -x user.mark folder`);
-  const { findings } = await copy({ checks: { before: "content", canCompare: true } });
+  const { findings } = await copy({ checks: { before: "content" } });
   expect(findings?.repaired).toBe('"file" differs, "folder" differs');
   expect(await run(`cd ${files}; stat -c %u file; getfattr --only-values -n user.mark folder`)).toBe("0\n1");
 });
@@ -169,7 +169,7 @@ it("a verification tells on which disk a block has rotted, and keeps the good on
       dd if=${disk}/${path} iflag=nocache count=0 status=none`);
   await rot(from, "volume/here");
   await rot(to, "place/files/there");
-  const { findings } = await copy({ checks: { before: "content", canCompare: true } });
+  const { findings } = await copy({ checks: { before: "content" } });
   expect(findings).toEqual({ damage: undefined, repaired: '"there" differs', sourceDamage: '"here" differs' });
   expect(await run(`cd ${files}; cksum here there`)).toBe(good);
 });

@@ -3,8 +3,6 @@ import { randomBytes } from "node:crypto";
 import { open, rename, stat, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { addAbortSignal } from "node:stream";
-import { firstReleases } from "#api/declared-features.ts";
-import { hasStatus, httpStatus } from "#api/send-request.ts";
 import type { AdministratorFiles } from "#cli/cli-actions.ts";
 import { ignoreMissing, messageOf, UsageError } from "#lib/errors.ts";
 import { findStreamVoter } from "#platform/host/clients/administrator.ts";
@@ -25,7 +23,7 @@ export function filesSocketOpener(user: KubeconfigUser, signal: AbortSignal): Op
     signal.throwIfAborted();
     let handled = Promise.resolve();
     const end = (error?: unknown) => void handled.then(() => onEnd(error));
-    const socket = openVoterSocket(user, address, [filesProtocol], (error) => end(explainRefusal(error)));
+    const socket = openVoterSocket(user, address, [filesProtocol], end);
     const interrupt = () => onEnd(signal.reason);
     signal.addEventListener("abort", interrupt);
     socket.on("message", (data: Buffer, isBinary: boolean) => {
@@ -44,13 +42,6 @@ export function filesSocketOpener(user: KubeconfigUser, signal: AbortSignal): Op
       },
     };
   };
-}
-
-function explainRefusal(error: Error): Error {
-  if (!hasStatus(error, httpStatus.notFound)) return error;
-  return new UsageError(
-    `this voter cannot serve a claim's files before release ${firstReleases.VolumeFiles}: upgrade it`,
-  );
 }
 
 export async function openUpload(path: string, signal: AbortSignal): Promise<Upload> {

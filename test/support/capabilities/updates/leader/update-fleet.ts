@@ -103,20 +103,16 @@ export class UpdateFleet implements AsyncDisposable {
     const environment = { ...this.rollouts.small.environment, clock };
     const context = { ...environment, client, informers: new SharedInformers(client, environment) };
     const timeMs = () => (this.isClockTrusted ? Date.UTC(2027, 0) + clock.monotonicMs() : undefined);
-    const { controllers } = updatesLeader(
-      { ...context, timeMs },
-      async (access) => {
-        this.looks.push(access);
-        const reader = registryReader(registryRepository(access.image, () => [], { mirrors: new Map() }, plainNetwork));
-        return {
-          listTags: (...question) => this.#trackRequest(reader.listTags(...question)),
-          find: (...question) => this.#trackRequest(reader.find(...question)),
-          readCreatedMs: (...question) => this.#trackRequest(reader.readCreatedMs(...question)),
-          readBuilds: (...question) => this.#trackRequest(reader.readBuilds(...question)),
-        };
-      },
-      () => ["b1"],
-    );
+    const { controllers } = updatesLeader({ ...context, timeMs }, async (access) => {
+      this.looks.push(access);
+      const reader = registryReader(registryRepository(access.image, () => [], { mirrors: new Map() }, plainNetwork));
+      return {
+        listTags: (...question) => this.#trackRequest(reader.listTags(...question)),
+        find: (...question) => this.#trackRequest(reader.find(...question)),
+        readCreatedMs: (...question) => this.#trackRequest(reader.readCreatedMs(...question)),
+        readBuilds: (...question) => this.#trackRequest(reader.readBuilds(...question)),
+      };
+    });
     this.#led = runControllers(context, controllers, this.#term.signal);
   }
 

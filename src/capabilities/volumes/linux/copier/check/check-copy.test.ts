@@ -12,8 +12,8 @@ import {
 import type { CheckScope } from "../../../board/transfer/ports.ts";
 import { formatSeals, parseSeals } from "../../../board/transfer/seal.ts";
 
-const verify = { checks: { before: "content", canCompare: true } } as const;
-const repair = { checks: { before: "status", canCompare: true } } as const;
+const verify = { checks: { before: "content" } } as const;
+const repair = { checks: { before: "status" } } as const;
 const nothing = { damage: undefined, repaired: undefined, sourceDamage: undefined };
 
 async function copied(clock = laterClock) {
@@ -127,16 +127,14 @@ describe("a block that rots", () => {
   });
 
   it.each([
-    ["with seals", true, true],
-    ["with seals, by a source that cannot compare", true, false],
-    ["without seals", false, true],
-    ["without seals, by a source that cannot compare", false, false],
-  ])("is repaired by a verification %s", async (_, isSealed, canCompare) => {
+    ["with seals", true],
+    ["without seals", false],
+  ])("is repaired by a verification %s", async (_, isSealed) => {
     const fixture = await copied();
     const { copy, expectEqual, unseal, copier, place } = fixture;
     await rot(fixture);
     if (!isSealed) await unseal();
-    expect((await copy({ checks: { before: "content", canCompare } })).findings?.damage).toBeUndefined();
+    expect((await copy({ checks: { before: "content" } })).findings?.damage).toBeUndefined();
     await expectEqual();
     expect(await copier.check(place, {}, new AbortController().signal)).toEqual({
       damage: undefined,

@@ -1,6 +1,6 @@
 /**
  * A modified listing that a board sends to get its copy repaired: damaged files are marked as possibly changed, and
- * extra files are added. An ordinary update then resends or removes them, even from a source of release 0.6.0.
+ * extra files are added. An ordinary update then resends or removes them.
  */
 import { computeDigest, encodePage } from "../../../board/transfer/listing.ts";
 import { type Extent, Scratch } from "../scratch.ts";

@@ -1,6 +1,6 @@
 /**
  * The pages of a copy's listing, with the checksums (seals) of their files. The checksums are stored beside the pages,
- * so release 0.6.0 removes them when it changes the copy, and no outdated one remains.
+ * so they go when the pages are replaced, and no outdated one remains.
  */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

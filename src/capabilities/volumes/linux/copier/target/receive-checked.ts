@@ -64,18 +64,14 @@ export async function checkAndReceive(
 async function prepareRepair(
   listing: SealedListing,
   channel: Channel,
-  { before, canCompare }: PassChecks,
+  { before }: PassChecks,
   checker: Checker,
   sourceDamage: Findings,
   stack: AsyncDisposableStack,
 ): Promise<{ readonly repair: RepairListing; readonly damage: string | undefined } | undefined> {
-  const source = canCompare ? { channel, damage: sourceDamage } : undefined;
   const isFull = before === "content";
-  if (isFull) {
-    const isWanted = ({ seal }: SealedEntry) => source !== undefined || seal.sum !== undefined;
-    await verifyContent(listing, { isWanted, source }, checker);
-  } else if (source !== undefined)
-    await verifyContent(listing, { isWanted: selectEntriesWithoutChecksum(), source }, checker);
+  const isWanted = isFull ? () => true : selectEntriesWithoutChecksum();
+  await verifyContent(listing, { isWanted, source: { channel, damage: sourceDamage } }, checker);
   if (!isFull && (await compareStatusChecksums(listing, checker.signal)).isAsSealed) return undefined;
   const scratchDirectory = await checker.scratchDirectory();
   const repair = stack.use(new RepairListing(scratchDirectory));

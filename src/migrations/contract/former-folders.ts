@@ -2,10 +2,12 @@
  * The folders in which release 0.9.0 kept the volumes of global Compose services. Each becomes its board's claim where it
  * lies, while its containers run (`docs/design/compose.md`). A template names such a folder until its next apply.
  */
-import { declaresFeature } from "../../declared-features.ts";
-import type { Node } from "../../kinds/node.ts";
-import type { Volume } from "../../kinds/volume.ts";
-import { namePerBoardClaim } from "./per-board-claims.ts";
+
+import type { Node } from "#api/kinds/node.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import type { Volume } from "#api/kinds/volume.ts";
+import { namePerBoardClaim, ownBoardOf, perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
+import { runsPreviousRelease } from "#previous-release/contract/runs-previous-release.ts";
 
 /** It has one folder for each namespace, and in that one for each volume. */
 export const formerFoldersRoot = "/var/lib/bramble-compose";
@@ -19,7 +21,7 @@ export function formerFolderOfNamespace(namespace: string): string {
 
 /** Returns undefined while the board has not listed them, or cannot take their folders over. */
 export function listFormerNamespaces(node: Node): readonly string[] | undefined {
-  if (!declaresFeature(node, "PerBoardClaims")) return undefined;
+  if (runsPreviousRelease(node)) return undefined;
   return node.metadata.annotations?.[formerFoldersAnnotation]?.split(",").filter((name) => name !== "");
 }
 
@@ -53,4 +55,23 @@ export function withClaimsForFolders(volumes: readonly Volume[], namespace: stri
     if (folder === undefined) return volume;
     return { name: volume.name, persistentVolumeClaim: { claimName: namePerBoardClaim(folder, board) } };
   });
+}
+
+const savedFolder = new RegExp(`^([^:/]+):${formerFoldersRoot}/([^/]+)/([^/]+)$`);
+
+/**
+ * Backups have such a folder as a path, if the schedule listed it, and its claim goes on with them. Returns `shop/data.shed`
+ * for the key `shed:/var/lib/bramble-compose/shop/data`; undefined for other keys.
+ */
+export function claimKeyOfFormerFolder(key: string): string | undefined {
+  const [, board, namespace, volume = ""] = savedFolder.exec(key) ?? [];
+  return board === undefined ? undefined : `${namespace}/${namePerBoardClaim(volume, board)}`;
+}
+
+/** Returns the folder that a board's own claim takes over if it exists; undefined for other claims. */
+export function formerFolderOfClaim(claim: PersistentVolumeClaim): { board: string; path: string } | undefined {
+  const board = ownBoardOf(claim);
+  const volume = perBoardVolumeOf(claim);
+  if (board === undefined || volume === undefined) return undefined;
+  return { board, path: `${formerFolderOfNamespace(claim.metadata.namespace ?? "")}/${volume}` };
 }

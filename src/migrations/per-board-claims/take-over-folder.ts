@@ -3,15 +3,20 @@ import { chmod, lstat, readlink, rename, symlink, unlink } from "node:fs/promise
 import { basename, dirname, join } from "node:path";
 import { makeDirectories, siblingPath } from "#agent/volumes/make-path.ts";
 import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
-import { formerFolderOfNamespace } from "#api/rules/volumes/former-folders.ts";
 import { ownBoardLabel, perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
 import { boardLabel } from "#api/volume-names.ts";
+import type { DiskCalls, TakeOverData } from "#capabilities/volumes/board/disk-calls.ts";
+import { provisionedName } from "#capabilities/volumes/contract/directory-names.ts";
 import { ignoreMissingPath } from "#lib/errors.ts";
-import { provisionedName } from "../contract/directory-names.ts";
-import type { DiskCalls } from "./disk-calls.ts";
+import { formerFolderOfNamespace } from "../contract/former-folders.ts";
+
+export const takeOverFormerFolder: TakeOverData = async (volume, directory, mayTake, calls) => {
+  const folder = findFormerFolder(volume, directory);
+  if (folder !== undefined) await takeOverFolder(folder, directory, mayTake, calls);
+};
 
 /** Returns the path at which 0.9.0 kept the data of the volume's claim, if `directory` lies beside it. */
-export function findFormerFolder({ metadata, spec, status }: PersistentVolume, directory: string): string | undefined {
+function findFormerFolder({ metadata, spec, status }: PersistentVolume, directory: string): string | undefined {
   const { namespace = "", name } = spec.claimRef ?? {};
   if (dirname(directory) !== formerFolderOfNamespace(namespace) || status.phase === "Released") return undefined;
   const labels = { [ownBoardLabel]: metadata.labels?.[boardLabel] ?? "" };

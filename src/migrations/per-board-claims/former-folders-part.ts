@@ -1,8 +1,8 @@
 /** Tells the leader which namespaces have folders of release 0.9.0 on this board, so that their claims are created there. */
 import { listDirectory } from "#agent/volumes/path-exists.ts";
-import { formerFoldersAnnotation, formerFoldersRoot, readFormerFolder } from "#api/rules/volumes/former-folders.ts";
 import { PartLoop } from "#lib/parts/part-loop.ts";
 import { type BoardPart, definePart } from "#platform/board/board-part.ts";
+import { formerFoldersAnnotation, formerFoldersRoot, readFormerFolder } from "../contract/former-folders.ts";
 
 export const formerFoldersPart = createFormerFoldersPart(() => listDirectory(formerFoldersRoot));
 

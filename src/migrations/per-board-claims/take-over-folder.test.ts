@@ -12,7 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { takeOverFolder } from "./former-folder.ts";
+import { takeOverFolder } from "./take-over-folder.ts";
 
 const calls = { syncDirectory: async () => {} };
 const volume = "pvc-00000000-0000-0000-0000-000000000001";
