@@ -119,6 +119,8 @@ function buildOptions(outdir: string, laterEntries: ReadonlySet<string> = new Se
     splitting: true,
     format: "esm",
     target: ["chrome140", "firefox133", "safari18.2"],
+    // The same functions on the browser's own decoder, in a tenth of the size.
+    alias: { "@exodus/bytes/encoding-lite.js": "@exodus/bytes/encoding-browser.js" },
     jsx: "automatic",
     jsxImportSource: "preact",
     minify: true,

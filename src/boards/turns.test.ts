@@ -8,6 +8,7 @@ it("begins requests as others end, or as these take too long", async () => {
   const turns = new Turns(clock);
   const begun: (() => void)[] = [];
   for (let count = 0; count < 1_000; count += 1) turns.enqueue(() => new Promise((end) => begun.push(end)));
+  await settled();
   expect(begun).toHaveLength(turnsMax);
   begun[0]?.();
   await settled();

@@ -94,7 +94,7 @@ describe("bramble status", () => {
     ];
     const ownNode = answering({ ...own, overview: { applications: [], attention: [], writes } });
     expect((await brambleCommand("status", { actions: { ownNode } })).out).toMatch(
-      /^b2 +4\.40 GB a day to mmcblk0, measured over 24h\nb1 +120 MB a day to sda, measured over 10m$/m,
+      /^b2 +4\.4 GB a day to mmcblk0, measured over 24h\nb1 +120 MB a day to sda, measured over 10m$/m,
     );
   });
 

@@ -85,7 +85,7 @@ describe("prepared cards", () => {
     opened.defer(async () => void (await runTool(["umount", card])));
     await writeCard(card, userDataOf("small"));
     await expect(onLaptop(`card prepare ${card} --arch amd64 --found home`)).rejects.toThrow(
-      /is too small: it has 8\.\d+ MB free, and Bramble needs/,
+      /is too small: it has 8(\.\d+)? MB free, and Bramble needs/,
     );
     expect(readdirSync(card)).toHaveLength(4);
   });

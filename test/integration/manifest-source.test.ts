@@ -250,6 +250,7 @@ describe("pruning", () => {
     ["a name with a slash", two(object("ConfigMap", "a/status")), "x.yaml:10: metadata.name may not contain"],
     ["an empty file", "", "x.yaml is empty"],
     ["Latin-1", Buffer.from(configMap("c", "ü"), "latin1"), "x.yaml:6: a character is not UTF-8"],
+    ["UTF-16 without a mark", Buffer.from(configMap("c"), "utf16le"), "x.yaml:1: there is a zero byte"],
     ["a link that leads outside", { link: "../other.yaml" }, "the link x.yaml leads outside the folder"],
     ["an absolute link", { link: import.meta.filename }, "the link x.yaml leads outside the folder"],
     ["a link to itself", { link: "x.yaml" }, "leads in a circle"],

@@ -205,9 +205,9 @@ describe("from a registry", () => {
     expect(bytes).toBeGreaterThan(10_000_000);
     expect(bytes).toBeLessThan(10_800_000);
     expect(await kubectl("get events --field-selector reason=Pulled")).toMatch(
-      /Successfully pulled image ".*tool": 10\.0 MB from b\d/,
+      /Successfully pulled image ".*tool": 10 MB from b\d/,
     );
-    expect(await bramble("uplink")).toMatch(/^together +10\.0 MB /m);
+    expect(await bramble("uplink")).toMatch(/^together +10 MB /m);
   });
 
   it("each board's use of its uplink is a topic", async () => {

@@ -11,6 +11,7 @@ it.each([
   ["::1", "loopback"],
   ["0:0:0:0:0:0:0:1", "loopback"],
   ["::ffff:127.0.0.1", "loopback"],
+  ["::ffff:7f00:1", "loopback"],
   ["169.254.169.254", "link-local"],
   ["FE80::1", "link-local"],
   ["224.0.0.5", "multicast"],

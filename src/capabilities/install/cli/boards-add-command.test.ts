@@ -162,7 +162,7 @@ it("installs nothing for a demo", async () => {
 
 it("gives the installer the release's apt repository", async () => {
   const { err } = await boardsAdd("pi@shed", async () => shellOf(piFacts, (script) => ({ status: 1, output: script })));
-  expect(err).toContain(`'--apt-url' '${aptUrl}'`);
+  expect(err).toContain(`--apt-url ${aptUrl}`);
 });
 
 it.each([
