@@ -17,7 +17,7 @@ for_check() {
 for_unit() {
   program
   apt_repository
-  oldest_kubectl
+  current_kubectl
   # Debian 12 has no Kustomize. Debian 13's program runs on both.
   need_tool kustomize kustomize trixie
   need git git
@@ -34,12 +34,12 @@ for_run() {
   board
   need busybox busybox-static
   need curl curl
-  need kubectl kubernetes-client
+  command -v kubectl >/dev/null || current_kubectl
 }
 
 for_lab() {
   board
-  oldest_kubectl
+  current_kubectl
   need busybox busybox-static
   need curl curl
   need docker-registry docker-registry
@@ -198,9 +198,9 @@ board() {
   modinfo wireguard >/dev/null 2>&1 || need wireguard-go wireguard-go
 }
 
-# The oldest client served is Debian 12's; kept apart, since a machine may have another kubectl in its path.
-oldest_kubectl() {
-  need_tool kubectl kubernetes-client bookworm
+# Debian 12's kubectl asks for API versions that Kubernetes has removed. Debian 13's runs on both, and keeps its version.
+current_kubectl() {
+  need_tool kubectl kubectl trixie
 }
 
 apt_repository() {

@@ -13,8 +13,6 @@ import type { Resource } from "./resource.ts";
 
 export interface OlderVersion extends Pick<VersionDefinition<ApiObject, ApiObject>, "version" | "kind" | "plural"> {
   readonly group: string;
-  /** The prefix of the OpenAPI definition name, such as `io.k8s.api.extensions.v1beta1`. */
-  readonly prefix: string;
   readonly deprecated: { readonly since: number; readonly removed: number };
   /** Whether a missing selector defaults to the labels of the pod template. */
   readonly selectsTemplate?: true;
@@ -22,11 +20,12 @@ export interface OlderVersion extends Pick<VersionDefinition<ApiObject, ApiObjec
 
 export function defineOlderVersion<Stored extends ApiObject>(
   stored: Resource<Stored>,
-  { group, version, kind = stored.kind, plural = stored.plural, prefix, deprecated, selectsTemplate }: OlderVersion,
+  { group, version, kind = stored.kind, plural = stored.plural, deprecated, selectsTemplate }: OlderVersion,
 ): Resource {
   const today = unwrap(stored.schema);
   const fields = fieldsOf(today) ?? {};
   const apiVersion = apiVersionOf(group, version);
+  const prefix = `io.k8s.api.${group.replace(".k8s.io", "")}.${version}`;
   const schema = define(`${prefix}.${kind}`, today.meta.description ?? "", {
     ...fields,
     ...(selectsTemplate && { spec: specWithDefaultSelector(`${prefix}.${kind}Spec`, fields["spec"]) }),

@@ -46,7 +46,7 @@ export function defineVersion<T extends ApiObject, Stored extends ApiObject>(
     singular: kind.toLowerCase(),
     schema,
     ...(isHidden && { isHidden, shortNames: [], categories: [] }),
-    ...(deprecated && describeDeprecation({ group, version, kind }, stored, deprecated)),
+    ...(deprecated && { deprecationWarning: describeDeprecation({ group, version, kind }, stored, deprecated) }),
     ...(scale && { scale: convertedScale(scale, toStored, fromStored) }),
     conversion: { stored, toStored, fromStored },
     row: (object, nowMs) => stored.row(toStored(object), nowMs),
@@ -85,11 +85,8 @@ function describeDeprecation(
   old: Pick<Resource, "group" | "version" | "kind">,
   today: Pick<Resource, "group" | "version" | "kind">,
   { since, removed }: { readonly since: number; readonly removed: number },
-): Pick<Resource, "deprecationWarning" | "deprecatedSinceMinor"> {
+): string {
   const when = `deprecated in v1.${since}+, unavailable in v1.${removed}+`;
   const instead = `${apiVersionOfResource(today)} ${today.kind}`;
-  return {
-    deprecationWarning: `${apiVersionOfResource(old)} ${old.kind} is ${when}; use ${instead}`,
-    deprecatedSinceMinor: since,
-  };
+  return `${apiVersionOfResource(old)} ${old.kind} is ${when}; use ${instead}`;
 }

@@ -74,8 +74,6 @@ export interface Resource<T extends ApiObject = ApiObject> {
   readWarnings?(object: T): readonly string[];
   /** Warning sent to clients of a deprecated version. */
   readonly deprecationWarning?: string;
-  /** The Kubernetes minor version that deprecated this API version. An older kubectl cannot send a newer one. */
-  readonly deprecatedSinceMinor?: number;
   /**
    * Marks a version that is served only for old manifests. OpenAPI omits it, and discovery lists it without verbs, so
    * that tools that iterate over all kinds see each object once.

@@ -20,11 +20,7 @@ import { daemonSetResource } from "./kinds/apps/daemon-set.ts";
 import { deploymentResource } from "./kinds/apps/deployment.ts";
 import { replicaSetResource } from "./kinds/apps/replica-set.ts";
 import { statefulSetResource } from "./kinds/apps/stateful-set.ts";
-import {
-  alphaSelfSubjectReviewResource,
-  betaSelfSubjectReviewResource,
-  selfSubjectReviewResource,
-} from "./kinds/authentication/self-subject-review.ts";
+import { selfSubjectReviewResource } from "./kinds/authentication/self-subject-review.ts";
 import { tokenReviewResource } from "./kinds/authentication/token-review.ts";
 import { selfSubjectAccessReviewResource } from "./kinds/authorization/self-subject-access-review.ts";
 import { selfSubjectRulesReviewResource } from "./kinds/authorization/self-subject-rules-review.ts";
@@ -33,9 +29,8 @@ import {
   subjectAccessReviewResource,
 } from "./kinds/authorization/subject-access-review.ts";
 import { autoscalerV1Resource } from "./kinds/autoscaling/autoscaler-v1.ts";
-import { betaAutoscalerResource } from "./kinds/autoscaling/autoscaler-versions.ts";
 import { autoscalerResource } from "./kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import { cronJobResource, olderCronJobResource } from "./kinds/batch/cron-job.ts";
+import { cronJobResource } from "./kinds/batch/cron-job.ts";
 import { jobResource } from "./kinds/batch/job.ts";
 import { bindingResource } from "./kinds/binding.ts";
 import { certificateSigningRequestResource } from "./kinds/certificates/certificate-signing-request.ts";
@@ -43,7 +38,6 @@ import { componentStatusResource } from "./kinds/component-status.ts";
 import { configMapResource } from "./kinds/config-map.ts";
 import { leaseResource } from "./kinds/coordination/lease.ts";
 import { endpointSliceResource } from "./kinds/discovery/endpoint-slice.ts";
-import { olderEndpointSliceResource } from "./kinds/discovery/endpoint-slice-versions.ts";
 import { endpointsResource } from "./kinds/endpoints.ts";
 import { eventResource } from "./kinds/event.ts";
 import { newerEventResource } from "./kinds/events/event-versions.ts";
@@ -66,7 +60,6 @@ import { persistentVolumeClaimResource } from "./kinds/persistent-volume-claim.t
 import { podResource } from "./kinds/pod.ts";
 import { podTemplateResource } from "./kinds/pod-template-object.ts";
 import { podDisruptionBudgetResource } from "./kinds/policy/pod-disruption-budget.ts";
-import { olderPodDisruptionBudgetResource } from "./kinds/policy/pod-disruption-budget-versions.ts";
 import { clusterRoleResource } from "./kinds/rbac/cluster-role.ts";
 import { clusterRoleBindingResource } from "./kinds/rbac/cluster-role-binding.ts";
 import { roleResource } from "./kinds/rbac/role.ts";
@@ -111,8 +104,6 @@ const currentVersions: readonly AnyResource[] = [
   statefulSetResource,
   newerEventResource,
   selfSubjectReviewResource,
-  betaSelfSubjectReviewResource,
-  alphaSelfSubjectReviewResource,
   tokenReviewResource,
   localSubjectAccessReviewResource,
   selfSubjectAccessReviewResource,
@@ -120,10 +111,8 @@ const currentVersions: readonly AnyResource[] = [
   subjectAccessReviewResource,
   autoscalerResource,
   autoscalerV1Resource,
-  betaAutoscalerResource,
   cronJobResource,
   jobResource,
-  olderCronJobResource,
   certificateSigningRequestResource,
   ingressClassResource,
   ingressResource,
@@ -131,7 +120,6 @@ const currentVersions: readonly AnyResource[] = [
   networkPolicyResource,
   serviceCidrResource,
   podDisruptionBudgetResource,
-  olderPodDisruptionBudgetResource,
   clusterRoleBindingResource,
   clusterRoleResource,
   roleBindingResource,
@@ -156,7 +144,6 @@ const currentVersions: readonly AnyResource[] = [
   podMetricsResource,
   runtimeClassResource,
   endpointSliceResource,
-  olderEndpointSliceResource,
   flowSchemaResource,
   priorityLevelConfigurationResource,
 ];

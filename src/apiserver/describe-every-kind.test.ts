@@ -1,4 +1,4 @@
-/** `kubectl describe` of every kind that is stored, with each kubectl that the tests have. */
+/** `kubectl describe` of every kind that is stored. */
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { collectionPath } from "#api/resource-path.ts";
 import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { createKeyAndCsr } from "#platform/pki/board-key.ts";
 import { minimalObjects } from "#test/support/api/minimal-objects.ts";
-import { Kubectl, kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { Kubectl } from "#test/support/apiserver/streams/run-kubectl.ts";
 import { TestHttps } from "#test/support/apiserver/test-https.ts";
 
 const server = await TestHttps.open();
@@ -48,9 +48,6 @@ afterAll(async () => {
   await rm(home, { recursive: true });
 });
 
-/** kubectl 1.20 reads CronJobs in the version of its time. */
-const olderCronJobs = /^Warning: batch\/v1beta1 CronJob is deprecated .*\n/;
-
 interface Body {
   readonly metadata: { readonly name: string };
   readonly spec?: object;
@@ -73,19 +70,19 @@ for (const resource of builtInKinds.stored) {
   if (reply.status !== 201) throw new Error(`${resource.kind}: ${JSON.stringify(reply.body)}`);
 }
 
-/** Some kubectls before 1.34 ask for these in a beta version, which Kubernetes 1.34 does not serve either. */
+/** kubectl before 1.34 asks for these in a beta version, which Kubernetes 1.34 does not serve either. */
 const youngKinds = new Set(["IPAddress", "ServiceCIDR", "VolumeAttributesClass"]);
+const deprecation = /^Warning: v1 Endpoints is deprecated .*\n/;
 
-describe.each(kubectls)("kubectl %s describes", (version, program) => {
-  const asksForBeta = /^v1\.(2[7-9]|3[0-3])\./.test(version);
-  const resources = builtInKinds.stored.filter(({ kind }) => !(asksForBeta && youngKinds.has(kind)));
+describe("kubectl describes", () => {
+  const resources = builtInKinds.stored.filter(({ kind }) => !youngKinds.has(kind));
   it.each(resources.map((resource) => [qualifiedPlural(resource), resource] as const))(
     "%s",
     async (plural, resource) => {
       const name = bodies.get(resource)?.metadata.name ?? "";
       const cache = ["--cache-dir", join(home, "cache")];
-      const { code, stdout, stderr } = await new Kubectl(program, config).run([...cache, "describe", plural, name]);
-      expect({ code, stderr: stderr.replace(olderCronJobs, "") }).toEqual({ code: 0, stderr: "" });
+      const { code, stdout, stderr } = await new Kubectl(config).run([...cache, "describe", plural, name]);
+      expect({ code, stderr: stderr.replace(deprecation, "") }).toEqual({ code: 0, stderr: "" });
       expect(stdout.toString()).toMatch(new RegExp(`^Name: +${name.replaceAll(".", "\\.")}$`, "m"));
     },
   );

@@ -11,9 +11,7 @@ import { requestToken } from "./authentication/request-token.ts";
 import { answerReview } from "./authorization/reviews/answer-review.ts";
 import type { ServedKinds } from "./custom-kinds/served-kinds.ts";
 import { buildDiscovery } from "./routing/discovery.ts";
-import { deprecationFor } from "./routing/old-kubectl.ts";
 import { parseRoute, type ResourcePath } from "./routing/route.ts";
-import { putEphemeralContainers } from "./verbs/add-ephemeral-containers.ts";
 import { bindPod, createBinding } from "./verbs/bind-pod.ts";
 import { createObject } from "./verbs/create-object.ts";
 import { deleteCollection, deleteObject } from "./verbs/delete-object.ts";
@@ -73,7 +71,7 @@ export async function dispatch(
     if (route === undefined || request.method !== "GET") throw ApiError.noSuchPath();
     const listsGroups = route.type === "groups" || route.type === "group";
     const [served, aggregated] = await Promise.all([kinds.all(), listsGroups ? apis.all() : []]);
-    const document = buildDiscovery(route, served, request.userAgent, aggregated);
+    const document = buildDiscovery(route, served, aggregated);
     if (document === undefined) throw ApiError.noSuchPath();
     return { status: 200, body: document };
   }
@@ -114,8 +112,7 @@ export async function toVerbRequest(
 ): Promise<VerbRequest> {
   const resource = await kinds.findAt(path);
   if (resource === undefined) throw ApiError.noSuchPath();
-  const deprecation = deprecationFor(resource, request.userAgent);
-  if (deprecation !== undefined) caller.warn(deprecation);
+  if (resource.deprecationWarning !== undefined) caller.warn(resource.deprecationWarning);
   const { query = {}, contentType, body, duplicateFields, userAgent, asText = false, isParsed = false } = request;
   const { namespace, subresource } = path;
   const { identity, fence, signal, stepAside, warn, note, answers, onWritten } = caller;
@@ -232,7 +229,7 @@ async function handleSubresource(
     case "GET resize":
       return { status: 200, body: await getObject(context, request) };
     case "PUT ephemeralcontainers":
-      return { status: 200, body: await putEphemeralContainers(context, request) };
+      return { status: 200, body: await replaceObject(context, request, mergeEphemeralContainers) };
     case "PATCH ephemeralcontainers":
       return patchObject(context, request, mergeEphemeralContainers);
     case "PUT resize":

@@ -54,21 +54,25 @@ describe("managed fields", () => {
     expect(fieldsOf(body, "board")).toEqual({ "f:status": { "f:phase": {} } });
   });
 
-  it("know who applies again in another version of the kind", async () => {
+  it("know who applies again in another version of the kind, also after the first one has been removed", async () => {
     const server = await TestApi.open();
-    const budgets = (version: string) => `/apis/policy/${version}/namespaces/default/poddisruptionbudgets/a`;
-    const budget = (version: string, minAvailable: number, labels?: object) => ({
-      apiVersion: `policy/${version}`,
+    const path = "/apis/policy/v1/namespaces/default/poddisruptionbudgets/a";
+    const budget = (minAvailable: number, labels?: object) => ({
+      apiVersion: "policy/v1",
       kind: "PodDisruptionBudget",
       metadata: { name: "a", ...(labels && { labels }) },
       spec: { minAvailable, selector: { matchLabels: { app: "a" } } },
     });
-    await apply(server, budgets("v1beta1"), budget("v1beta1", 1, { old: "1" }), "kubectl");
-    const { status, body } = await apply(server, budgets("v1"), budget("v1", 2), "kubectl");
+    const [entry] = (await apply(server, path, budget(1, { old: "1" }), "kubectl")).body.metadata.managedFields;
+    const managedFields = [{ ...entry, apiVersion: "policy/v1beta1" }];
+    const patch = { metadata: { managedFields, annotations: { a: "b" } } };
+    const stored = await server.send("PATCH", `${path}?fieldManager=other`, patch, "application/merge-patch+json");
+    expect(stored.body.metadata.managedFields[0]).toEqual(managedFields[0]);
+    const { status, body } = await apply(server, path, budget(2), "kubectl");
     expect({ status, labels: body.metadata.labels, managers: managersOf(body) }).toEqual({
       status: 200,
       labels: undefined,
-      managers: ["kubectl Apply"],
+      managers: ["kubectl Apply", "other Update"],
     });
     expect(body.metadata.managedFields[0].apiVersion).toBe("policy/v1");
   });

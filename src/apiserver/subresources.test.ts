@@ -253,18 +253,6 @@ describe("ephemeral containers", () => {
     expect(labelled.status).toBe(200);
   });
 
-  it("are added as kubectl 1.20 sends them, one by one and in a kind of their own", async () => {
-    const server = await TestApi.open();
-    await server.send("POST", pods, pod("p"));
-    for (const name of ["one", "two"]) {
-      const ephemeralContainers = [{ ...debug, name }];
-      const body = { kind: "EphemeralContainers", apiVersion: "v1", metadata: {}, ephemeralContainers };
-      expect((await server.send("PUT", `${pods}/p/ephemeralcontainers`, body)).status).toBe(200);
-    }
-    const { spec } = (await server.get(`${pods}/p`)).body;
-    expect(spec.ephemeralContainers).toMatchObject([{ name: "one" }, { name: "two" }]);
-  });
-
   it("are none of a new pod's", async () => {
     const server = await TestApi.open();
     const { spec, ...rest } = pod("p");

@@ -39,7 +39,7 @@ const examples: Readonly<Record<string, string>> = {
 export function refuseCommand(program: Command, word: string): never {
   if (program.parent === null ? kubectlCommands.has(word) : ["create", "set"].includes(program.name()))
     throw new UsageError(
-      `unknown command '${word}': use kubectl (apt-get install kubernetes-client, or https://kubernetes.io/docs/tasks/tools) with the file that \`bramble kubeconfig --path\` names`,
+      `unknown command '${word}': use kubectl (https://kubernetes.io/docs/tasks/tools) with the file that \`bramble kubeconfig --path\` names`,
     );
   const names = program.commands.map((command) => command.name()).filter((name) => !neverProposed.includes(name));
   const equivalent = program.parent === null ? ownValue(equivalents, word) : undefined;

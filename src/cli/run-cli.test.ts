@@ -216,7 +216,7 @@ describe("bramble", () => {
   it.each([
     ["nonsense", "unknown command 'nonsense': see `bramble help`"],
     ["delte pod web-0", "did you mean delete?"],
-    ["create quota web", "use kubectl (apt-get install kubernetes-client, or https://kubernetes.io"],
+    ["create quota web", "use kubectl (https://kubernetes.io"],
     ["create secret db --from-literal=a=b", "after `secret` comes one of generic, tls, docker-registry"],
     ["up", "did you mean `bramble compose up`?"],
     ["restart web", "did you mean `bramble rollout restart`?"],

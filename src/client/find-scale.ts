@@ -2,6 +2,7 @@
 
 import { ApiError } from "#api/api-error.ts";
 import { type Scale, scaleSchema } from "#api/kinds/autoscaling/scale.ts";
+import { findSuccessor } from "#api/removed-versions.ts";
 import { KindFinder, type ServedKind } from "#api/requests/kind-finder.ts";
 import { qualifiedPlural } from "#api/resource.ts";
 import { objectPath } from "#api/resource-path.ts";
@@ -46,7 +47,9 @@ export async function findKind(
   signal: AbortSignal,
 ): Promise<ServedKind | string> {
   const kinds = new KindFinder(async (request) => successBody(await transport.request(request, signal)));
-  return (await kinds.find(apiVersion, kind)) ?? `no matches for kind "${kind}" in version "${apiVersion}"`;
+  // As in Kubernetes, a reference still finds its object after the version that it names has been removed.
+  const served = await kinds.find(findSuccessor(apiVersion, kind) ?? apiVersion, kind);
+  return served ?? `no matches for kind "${kind}" in version "${apiVersion}"`;
 }
 
 /** Sets the desired replica count. Throws a conflict `ApiError` if the object has changed since its scale was read. */

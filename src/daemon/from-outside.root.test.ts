@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { eventually } from "#test/lab/wait-until.ts";
-import { kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { kubectlProgram as kubectl } from "#test/support/apiserver/streams/run-kubectl.ts";
 import { RunningBoard } from "#test/support/daemon/running-board.ts";
 import { type BareBoard, startBareBoard } from "#test/support/platform/host/bare-board.ts";
 import {
@@ -17,7 +17,6 @@ import {
 
 const name = "home.example.org";
 const voterAddress = "192.168.1.11";
-const kubectl = kubectls.at(-1)?.[1] ?? "kubectl";
 
 const forwardedPorts = `table ip forwarded {
 	chain in {

@@ -1,5 +1,7 @@
 import type { MigrationStep } from "./step.ts";
+import { admissionRuleVersions } from "./steps/admission-rule-versions.ts";
+import { appliedVersions } from "./steps/applied-versions.ts";
 import { upgradeBoardReasons } from "./steps/upgrade-board-reasons.ts";
 
 /** All steps, in the order in which they run. */
-export const steps: readonly MigrationStep[] = [upgradeBoardReasons];
+export const steps: readonly MigrationStep[] = [upgradeBoardReasons, admissionRuleVersions, appliedVersions];

@@ -55,7 +55,7 @@ async function makeStockedArchive(
 export async function bringCheckout({ directory }: DebianRoot, npmCache: string): Promise<void> {
   const home = join(directory, "root");
   await runTool(["git", "clone", "--quiet", repository, join(home, "bramble")]);
-  // `scripts/setup` would fetch Debian 12's kubectl from a mirror.
+  // `scripts/setup` would fetch Debian 13's kubectl from a mirror.
   await runTool(["cp", "-a", toolsDirectory, join(home, "bramble")]);
   mkdirSync(join(home, ".npm"), { recursive: true });
   await runTool(["cp", "-a", `${npmCache}/.`, join(home, ".npm")]);

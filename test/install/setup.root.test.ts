@@ -21,8 +21,8 @@ import { beforeEach, expect, it, onTestFinished } from "vitest";
 import { waitUntil } from "#test/lab/wait-until.ts";
 
 const realPrograms =
-  "bash sh cat chmod cp dirname find flock grep id mkdir mktemp mv readlink rm sed seq sha256sum sleep sort tail touch true";
-const needs = `for_run() { need_build; need unbound unbound; need_tool kubectl kubernetes-client bookworm; }
+  "bash sh cat chmod cp dirname find flock grep id ln mkdir mktemp mv readlink rm sed seq sha256sum sleep sort tail touch true";
+const needs = `for_run() { need_build; need unbound unbound; need_tool kubectl kubectl trixie; }
 for_check() { :; }`;
 /** Each stops halfway if `HALT` has its name. */
 const standIns = {
@@ -98,7 +98,7 @@ async function haltIn(program: string) {
 }
 
 async function expectSetUp(): Promise<void> {
-  expect(readdirSync(at("checkout/.tools"))).toEqual(["kubectl"]);
+  expect(readdirSync(at("checkout/.tools"))).toEqual(["kubectl", "kubectl-trixie"]);
   expect(readdirSync(at("checkout/dist/dashboard"))).toEqual(["index.html"]);
   expect([...readdirSync(at("usr/sbin")), ...readdirSync(at("var/lib"))]).toEqual([]);
   expect(await start([setup]).end()).toEqual({ status: 0, said: "", calls: "" });
@@ -106,6 +106,13 @@ async function expectSetUp(): Promise<void> {
 
 it("switches off the servers that it installs, and does nothing the second time", async () => {
   expect((await start([setup]).end()).calls).toContain("systemctl disable --quiet --now unbound");
+  await expectSetUp();
+});
+
+it("replaces a tool that came from another suite", async () => {
+  write("checkout/.tools/kubectl", "of Debian 12");
+  expect((await start([setup]).end()).calls).toContain("unpack-debian trixie");
+  expect(readFileSync(at("checkout/.tools/kubectl"), "utf8")).not.toBe("of Debian 12");
   await expectSetUp();
 });
 

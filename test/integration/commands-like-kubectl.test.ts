@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it, vi } from "vitest";
 import { connectAsAdministrator } from "#platform/host/clients/administrator.ts";
-import { Kubectl, kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { Kubectl } from "#test/support/apiserver/streams/run-kubectl.ts";
 import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
 import type { Loose } from "#test/support/apiserver/test-api.ts";
 import { brambleCommand } from "#test/support/cli/bramble-command.ts";
@@ -14,7 +14,7 @@ vi.setConfig({ testTimeout: 60_000 });
 const fleet = await StreamFleet.open();
 afterAll(() => fleet.close());
 const api = fleet.https.fleet;
-const realKubectl = new Kubectl(kubectls[0]?.[1] ?? "", fleet.kubeconfig);
+const realKubectl = new Kubectl(fleet.kubeconfig);
 const connection = await connectAsAdministrator({ dataDir: fleet.directory, kubeconfig: fleet.kubeconfig });
 
 const tryBramble = (line: string | string[], runEditor = async (_path: string) => {}) =>

@@ -212,6 +212,19 @@ describe("pruning", () => {
     expect((await fleet.api.get(web)).body.metadata.uid).toBe(uid);
   });
 
+  it("prunes nothing while a manifest has a removed API version, and names the successor", async () => {
+    await save({ "web.yaml": deployment("image: web:1") });
+    const { uid } = (await fleet.api.get(web)).body.metadata;
+    const removed = deployment("image: web:2").replace("apps/v1", "apps/v1beta2");
+    expect(await save({ "web.yaml": removed, "b.yaml": null })).toMatch(
+      /^Refused: .*web.yaml:1: Deployment web: no matches for kind "Deployment" in version "apps\/v1beta2".* write it for apps\/v1$/,
+    );
+    expect(await container()).toMatchObject({ image: "web:1" });
+    expect(await fleet.values()).toEqual({ a: "1", b: "1" });
+    expect(await save({ "web.yaml": deployment("image: web:2") })).toMatch(/^Synced.* 2 objects$/);
+    expect((await fleet.api.get(web)).body.metadata.uid).toBe(uid);
+  });
+
   it("waits until a folder has been copied", async () => {
     fleet.state.whileSettling = () => changeFiles(fleet.home, { "b.yaml": configMap("b", "2") });
     await save({ "b.yaml": null });

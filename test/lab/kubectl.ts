@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { type RunCommand, runCommand, runLongCommand } from "#platform/host/run-command.ts";
 import { kubeconfigPath } from "./lab-names.ts";
 
-/** Where `scripts/setup test` unpacks Debian's kubectl. */
+/** Where `scripts/setup test` unpacks Debian 13's kubectl. */
 export const toolsDirectory = join(import.meta.dirname, "../../.tools");
 const debiansOwn = join(toolsDirectory, "kubectl");
 

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Kubectl, kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { Kubectl, streamProtocols } from "#test/support/apiserver/streams/run-kubectl.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
@@ -63,9 +63,9 @@ beforeAll(async () => {
 });
 afterAll(() => removeLab(name));
 
-describe.each(kubectls)("kubectl %s", (_, program) => {
+describe.each(streamProtocols)("kubectl over %s", (protocol) => {
   const at = (voter: string) => {
-    const kubectl = new Kubectl(program, lab.kubeconfig);
+    const kubectl = new Kubectl(lab.kubeconfig, protocol);
     return {
       run: (args: readonly string[], input?: Buffer | string) => kubectl.run(["--context", voter, ...args], input),
       start: (...args: readonly string[]) => kubectl.start("--context", voter, ...args),

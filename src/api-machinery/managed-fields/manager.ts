@@ -27,7 +27,7 @@ export function managerText({ manager, operation, apiVersion, subresource }: Man
   return operation === "Update" ? `${where} using ${apiVersion}` : where;
 }
 
-/** Compares two managers. Apply ignores the API version: a manifest may move from `policy/v1beta1` to `policy/v1`. */
+/** Compares two managers. Apply ignores the API version: a manifest may move from `autoscaling/v1` to `autoscaling/v2`. */
 export function isSameManager(one: ManagerKey, other: ManagerKey): boolean {
   return (
     one.manager === other.manager &&

@@ -134,9 +134,8 @@ describe("hostile bodies in Protocol Buffers", () => {
 describe("field numbers", () => {
   /** Bramble's own plain values, which only the leader writes, as JSON. */
   const exceptions = new Set(["io.k8s.api.core.v1.PersistentVolumeStatus keepsReplacedData"]);
-  /** Clients send these as JSON alone: the groups through their dynamic client, the version from before Protocol Buffers. */
-  const isSent = ({ group, version }: { readonly group: string; readonly version: string }) =>
-    group !== "apiextensions.k8s.io" && group !== "bramble.io" && version !== "v2beta2";
+  /** Clients send these as JSON alone, through their dynamic client. */
+  const isSent = ({ group }: { readonly group: string }) => group !== "apiextensions.k8s.io" && group !== "bramble.io";
   // Versions of older books come from files.
   const written = resources.filter(({ verbs, isHidden }) => verbs.includes("create") && !isHidden);
   const schemas = [...written, ...bodyKinds].filter(isSent).map(({ kind, schema }) => [kind, schema] as const);

@@ -85,10 +85,6 @@ export const fieldNumbers: Readonly<Record<string, string>> = {
   "io.k8s.api.authentication.v1.TokenReviewSpec": "token=1? audiences=2",
   "io.k8s.api.authentication.v1.TokenReviewStatus": "authenticated=1? user=2? audiences=4 error=3?",
   "io.k8s.api.authentication.v1.UserInfo": "username=1? uid=2? groups=3 extra=4",
-  "io.k8s.api.authentication.v1alpha1.SelfSubjectReview": "metadata=1? status=2?",
-  "io.k8s.api.authentication.v1alpha1.SelfSubjectReviewStatus": "userInfo=1?",
-  "io.k8s.api.authentication.v1beta1.SelfSubjectReview": "metadata=1? status=2?",
-  "io.k8s.api.authentication.v1beta1.SelfSubjectReviewStatus": "userInfo=1?",
   "io.k8s.api.authorization.v1.FieldSelectorAttributes": "rawSelector=1? requirements=2",
   "io.k8s.api.authorization.v1.LabelSelectorAttributes": "rawSelector=1? requirements=2",
   "io.k8s.api.authorization.v1.LocalSubjectAccessReview": "metadata=1? spec=2 status=3?",
@@ -179,11 +175,6 @@ export const fieldNumbers: Readonly<Record<string, string>> = {
   "io.k8s.api.batch.v1.SuccessPolicy": "rules=1",
   "io.k8s.api.batch.v1.SuccessPolicyRule": "succeededIndexes=1 succeededCount=2",
   "io.k8s.api.batch.v1.UncountedTerminatedPods": "succeeded=1 failed=2",
-  "io.k8s.api.batch.v1beta1.CronJob": "metadata=1? spec=2? status=3?",
-  "io.k8s.api.batch.v1beta1.CronJobSpec":
-    "schedule=1 timeZone=8 startingDeadlineSeconds=2 concurrencyPolicy=3? suspend=4 jobTemplate=5 successfulJobsHistoryLimit=6 failedJobsHistoryLimit=7",
-  "io.k8s.api.batch.v1beta1.CronJobStatus": "active=1 lastScheduleTime=4 lastSuccessfulTime=5",
-  "io.k8s.api.batch.v1beta1.JobTemplateSpec": "metadata=1? spec=2?",
   "io.k8s.api.certificates.v1.CertificateSigningRequest": "metadata=1? spec=2 status=3?",
   "io.k8s.api.certificates.v1.CertificateSigningRequestCondition":
     "type=1 status=6 reason=2? message=3? lastUpdateTime=4? lastTransitionTime=5?",
@@ -479,14 +470,6 @@ export const fieldNumbers: Readonly<Record<string, string>> = {
   "io.k8s.api.discovery.v1.EndpointSlice": "metadata=1? addressType=4 endpoints=2 ports=3",
   "io.k8s.api.discovery.v1.ForNode": "name=1",
   "io.k8s.api.discovery.v1.ForZone": "name=1",
-  "io.k8s.api.discovery.v1beta1.Endpoint":
-    "addresses=1 conditions=2? hostname=3 targetRef=4 topology=5 nodeName=6 hints=7",
-  "io.k8s.api.discovery.v1beta1.EndpointConditions": "ready=1 serving=2 terminating=3",
-  "io.k8s.api.discovery.v1beta1.EndpointHints": "forZones=1 forNodes=2",
-  "io.k8s.api.discovery.v1beta1.EndpointPort": "name=1 protocol=2 port=3 appProtocol=4",
-  "io.k8s.api.discovery.v1beta1.EndpointSlice": "metadata=1? addressType=4 endpoints=2 ports=3",
-  "io.k8s.api.discovery.v1beta1.ForNode": "name=1",
-  "io.k8s.api.discovery.v1beta1.ForZone": "name=1",
   "io.k8s.api.events.v1.Event":
     "metadata=1 eventTime=2 series=3 reportingController=4? reportingInstance=5? action=6? reason=7? regarding=8? related=9 note=10? type=11? deprecatedSource=12? deprecatedFirstTimestamp=13? deprecatedLastTimestamp=14? deprecatedCount=15?",
   "io.k8s.api.events.v1.EventSeries": "count=1 lastObservedTime=2",
@@ -552,12 +535,6 @@ export const fieldNumbers: Readonly<Record<string, string>> = {
   "io.k8s.api.policy.v1.PodDisruptionBudgetSpec":
     "minAvailable=1 selector=2 maxUnavailable=3 unhealthyPodEvictionPolicy=4",
   "io.k8s.api.policy.v1.PodDisruptionBudgetStatus":
-    "observedGeneration=1? disruptedPods=2 disruptionsAllowed=3 currentHealthy=4 desiredHealthy=5 expectedPods=6 conditions=7",
-  "io.k8s.api.policy.v1beta1.Eviction": "metadata=1? deleteOptions=2",
-  "io.k8s.api.policy.v1beta1.PodDisruptionBudget": "metadata=1? spec=2? status=3?",
-  "io.k8s.api.policy.v1beta1.PodDisruptionBudgetSpec":
-    "minAvailable=1 selector=2 maxUnavailable=3 unhealthyPodEvictionPolicy=4",
-  "io.k8s.api.policy.v1beta1.PodDisruptionBudgetStatus":
     "observedGeneration=1? disruptedPods=2 disruptionsAllowed=3 currentHealthy=4 desiredHealthy=5 expectedPods=6 conditions=7",
   "io.k8s.api.rbac.v1.AggregationRule": "clusterRoleSelectors=1",
   "io.k8s.api.rbac.v1.ClusterRole": "metadata=1? rules=2 aggregationRule=3",

@@ -4,7 +4,7 @@ import type { StructuralSchema } from "./structural-schema.ts";
 
 const kept = { "x-kubernetes-preserve-unknown-fields": true } as const;
 
-/** kubectl 1.20 takes each field that it is not told of for a mistake. */
+/** A client that validates takes each field that it is not told of for a mistake. */
 describe("what clients validate custom objects by", () => {
   it("names no fields where unknown ones are kept, at the top or within", () => {
     const properties = { name: { type: "string" } } as const;

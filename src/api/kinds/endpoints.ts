@@ -73,7 +73,6 @@ const resource = defineResource<Endpoints>({
 export const endpointsResource: Resource<Endpoints> = {
   ...resource,
   deprecationWarning: "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice",
-  deprecatedSinceMinor: 33,
 };
 
 const shownMax = 3;

@@ -22,8 +22,6 @@ describe("a workload of an older version", () => {
     ["extensions/v1beta1", "Deployment", "Deployment"],
     ["extensions/v1beta1", "DaemonSet", "DaemonSet"],
     ["extensions/v1beta1", "ReplicaSet", "ReplicaSet"],
-    ["apps/v1beta1", "Deployment", "Deployment"],
-    ["apps/v1beta1", "StatefulSet", "StatefulSet"],
     ["apps/v1alpha1", "PetSet", "StatefulSet"],
   ])("%s %s selects what its template makes", (apiVersion, kind, today) => {
     expect(stored(apiVersion, kind, { metadata, spec: { template } })).toMatchObject({
@@ -40,12 +38,6 @@ describe("a workload of an older version", () => {
     });
   });
 
-  it("needs one in apps/v1beta2, as Kubernetes demanded", () => {
-    expect(createErrors(kindUnderTest("apps/v1beta2", "Deployment"), { metadata, spec: { template } })).toEqual([
-      "spec.selector: Required value",
-    ]);
-  });
-
   it("is scaled like today's", () => {
     const { scale, ...resource } = kindUnderTest("extensions/v1beta1", "Deployment");
     const object = parseOrRefuse(resource, { metadata, spec: { template, replicas: 2 } });
@@ -60,14 +52,14 @@ describe("an Ingress with serviceName and servicePort", () => {
     { path: "/", backend: { serviceName: "kubia-nodeport", servicePort: port } },
   ];
 
-  it.each(["extensions/v1beta1", "networking.k8s.io/v1beta1"])("leads to the same place in %s", (apiVersion) => {
+  it("leads to the same place", () => {
     const rules = [
       { host: "kubia.example.com", http: { paths: paths(80) } },
       { host: "named.example.com", http: { paths: paths("http") } },
     ];
     const backend = { serviceName: "kubia-nodeport", servicePort: 80 };
     const path = { path: "/", pathType: "ImplementationSpecific" };
-    expect(stored(apiVersion, "Ingress", { metadata, spec: { backend, rules } })).toMatchObject({
+    expect(stored("extensions/v1beta1", "Ingress", { metadata, spec: { backend, rules } })).toMatchObject({
       apiVersion: "networking.k8s.io/v1",
       kind: "Ingress",
       spec: {
@@ -84,88 +76,6 @@ describe("an Ingress with serviceName and servicePort", () => {
     expect(createErrors(kindUnderTest("extensions/v1beta1", "Ingress"), { metadata, spec: { backend: {} } })).toEqual([
       'spec.defaultBackend: Invalid value: "": resource or service backend is required',
     ]);
-  });
-});
-
-describe("a CustomResourceDefinition of v1beta1", () => {
-  const names = { kind: "Website", plural: "websites", singular: "website" };
-  const spec = { group: "example.com", version: "v1", names };
-  const body = (more: object) => ({ metadata: { name: "websites.example.com" }, spec: { ...spec, ...more } });
-  const version = "apiextensions.k8s.io/v1beta1";
-  const kind = "CustomResourceDefinition";
-  const open = { "x-kubernetes-preserve-unknown-fields": true };
-
-  it("needs no schema, and then takes any fields", () => {
-    const openAPIV3Schema = { type: "object", ...open };
-    expect(stored(version, kind, body({}))).toMatchObject({
-      apiVersion: "apiextensions.k8s.io/v1",
-      spec: {
-        scope: "Namespaced",
-        versions: [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema } }],
-      },
-    });
-  });
-
-  it("gives each version what stands beside them, with the types that a schema left out", () => {
-    const replicas = { type: "integer", minimum: 1 };
-    const openAPIV3Schema = { properties: { spec: { properties: { replicas, tags: { type: "array" } } } } };
-    const columns = [{ name: "Replicas", type: "integer", JSONPath: ".spec.replicas" }];
-    const shared = { validation: { openAPIV3Schema }, subresources: { status: {} }, additionalPrinterColumns: columns };
-    const versions = [
-      { name: "v1", served: true, storage: true },
-      { name: "v2", served: true, storage: false, schema: { openAPIV3Schema: { type: "object" } } },
-    ];
-    const today = {
-      subresources: { status: {} },
-      additionalPrinterColumns: [{ name: "Replicas", type: "integer", jsonPath: ".spec.replicas" }],
-    };
-    const properties = { replicas, tags: { type: "array", items: open } };
-    const inner = { type: "object", properties: { spec: { type: "object", properties } } };
-    expect(stored(version, kind, body({ ...shared, versions, preserveUnknownFields: false }))).toMatchObject({
-      spec: {
-        versions: [
-          { name: "v1", ...today, schema: { openAPIV3Schema: inner } },
-          { name: "v2", ...today, schema: { openAPIV3Schema: { type: "object" } } },
-        ],
-      },
-    });
-  });
-
-  it("shows what its versions share beside them, so that a changed manifest changes them all", () => {
-    const resource = kindUnderTest(version, kind);
-    const validation = { openAPIV3Schema: { type: "object", ...open } };
-    const shown = JSON.parse(JSON.stringify(parseOrRefuse(resource, body({ validation }))));
-    expect(shown.spec).toMatchObject({ version: "v1", validation, versions: [{ name: "v1" }] });
-    expect(shown.spec.versions[0]).not.toHaveProperty("schema");
-  });
-});
-
-it("an autoscaler of v2beta1 says its targets in today's fields", () => {
-  const scaleTargetRef = { apiVersion: "extensions/v1beta1", kind: "Deployment", name: "kubia" };
-  const metrics = [
-    { type: "Resource", resource: { name: "cpu", targetAverageUtilization: 30 } },
-    { type: "Pods", pods: { metricName: "qps", targetAverageValue: "100" } },
-    {
-      type: "Object",
-      object: { metricName: "latencyMillis", target: { kind: "Ingress", name: "frontend" }, targetValue: "20" },
-    },
-  ];
-  const spec = { scaleTargetRef, maxReplicas: 5, metrics };
-  expect(stored("autoscaling/v2beta1", "HorizontalPodAutoscaler", { metadata, spec })).toMatchObject({
-    apiVersion: "autoscaling/v2",
-    spec: {
-      metrics: [
-        { resource: { name: "cpu", target: { type: "Utilization", averageUtilization: 30 } } },
-        { pods: { metric: { name: "qps" }, target: { type: "AverageValue", averageValue: "100" } } },
-        {
-          object: {
-            describedObject: { kind: "Ingress", name: "frontend" },
-            metric: { name: "latencyMillis" },
-            target: { type: "Value", value: "20" },
-          },
-        },
-      ],
-    },
   });
 });
 

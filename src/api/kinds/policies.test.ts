@@ -8,7 +8,6 @@ const fleet = { name: "web" };
 
 describe("a PodDisruptionBudget", () => {
   const budget = kindUnderTest("policy/v1", "PodDisruptionBudget");
-  const older = kindUnderTest("policy/v1beta1", "PodDisruptionBudget");
 
   it.each([
     [
@@ -29,17 +28,6 @@ describe("a PodDisruptionBudget", () => {
       "Min Available": "N/A",
       "Max Unavailable": "25%",
       "Allowed Disruptions": 2,
-    });
-  });
-
-  it("selects no pods in its older version where it selects all in the newer", () => {
-    const empty = older.prepareForCreate(created(older, { metadata, spec: { minAvailable: 1, selector: {} } }));
-    expect(older.conversion?.toStored(empty)).toMatchObject({
-      spec: { selector: { matchExpressions: [{ operator: "Exists" }] } },
-    });
-    const all = budget.prepareForCreate(created(budget, { metadata, spec: { minAvailable: 1, selector: {} } }));
-    expect(older.conversion?.fromStored(all)).toMatchObject({
-      spec: { selector: { matchExpressions: [{ operator: "DoesNotExist" }] } },
     });
   });
 });

@@ -78,19 +78,18 @@ describe("a token of a ServiceAccount", () => {
     expect((await whoAmI("nonsense")).status).toBe(401);
   });
 
-  it.each(["v1", "v1beta1", "v1alpha1"])(
-    "is told who it is in %s, as kubectl has asked since 1.26",
-    async (version) => {
-      const path = `/apis/authentication.k8s.io/${version}/selfsubjectreviews`;
-      const apiVersion = `authentication.k8s.io/${version}`;
-      const body = JSON.stringify({ apiVersion, kind: "SelfSubjectReview" });
-      const headers = { authorization: `Bearer ${await tokenFor()}` };
-      const { status, json } = await server.ask(path, { method: "POST", body, headers, as: undefined });
-      expect(status).toBe(201);
-      const username = "system:serviceaccount:default:builder";
-      expect(json).toMatchObject({ apiVersion, status: { userInfo: { username } } });
-    },
-  );
+  it("is told who it is", async () => {
+    const apiVersion = "authentication.k8s.io/v1";
+    const body = JSON.stringify({ apiVersion, kind: "SelfSubjectReview" });
+    const headers = { authorization: `Bearer ${await tokenFor()}` };
+    const path = `/apis/${apiVersion}/selfsubjectreviews`;
+    const { status, json } = await server.ask(path, { method: "POST", body, headers, as: undefined });
+    expect(status).toBe(201);
+    expect(json).toMatchObject({
+      apiVersion,
+      status: { userInfo: { username: "system:serviceaccount:default:builder" } },
+    });
+  });
 
   it("may come with a browser's WebSocket, which has no other place for it", async () => {
     const ask = (token: string) => {

@@ -8,7 +8,7 @@ import { clusterRoleAggregationController } from "#controllers/cluster-role-aggr
 import { runControllers } from "#controllers/start-controllers.ts";
 import { silentLogger } from "#lib/logger.ts";
 import { seededRandom } from "#lib/random.ts";
-import { Kubectl, kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { Kubectl } from "#test/support/apiserver/streams/run-kubectl.ts";
 import { administrator } from "#test/support/apiserver/test-api.ts";
 import { TestHttps } from "#test/support/apiserver/test-https.ts";
 import { eventually } from "#test/support/lib/eventually.ts";
@@ -55,12 +55,12 @@ beforeAll(async () => {
   await eventually("view has its rules", async () => ((await fleet.get(view)).body.rules?.length ?? 0) > 5);
 });
 
-describe.each(kubectls)("kubectl %s", (version, program) => {
-  const namespace = `n-${version.replaceAll(/[^0-9]/g, "")}`;
+describe("kubectl", () => {
+  const namespace = "team";
   const run = async (file: string, line: string) => {
     const cache = ["--cache-dir", join(directory, "cache")];
     const words = line.split(" ").map((word) => word.replaceAll("'", ""));
-    const { code, stdout, stderr } = await new Kubectl(program, join(directory, file)).run([...cache, ...words]);
+    const { code, stdout, stderr } = await new Kubectl(join(directory, file)).run([...cache, ...words]);
     return { code, out: stdout.toString(), err: stderr };
   };
   const admin = (line: string) => run("admin", line);
@@ -112,8 +112,7 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
     await admin(`create serviceaccount bot -n ${namespace}`);
   });
 
-  // `create token` and `auth whoami` are younger than Debian's.
-  it.each(isNewer(version) ? ["bot"] : [])("makes a token for %s, and says who one is", async () => {
+  it("makes a token, and says who one is", async () => {
     const { out: token } = await admin(`create token bot -n ${namespace} --duration=10m`);
     const { out } = await run("nobody", `auth whoami -o json --token=${token.trim()}`);
     expect(JSON.parse(out).status.userInfo.username).toBe(`system:serviceaccount:${namespace}:bot`);
@@ -127,7 +126,3 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
     expect((await admin("get nodes --as=jane --as-group=system:masters")).code).toBe(0);
   });
 });
-
-function isNewer(version: string): boolean {
-  return Number(/^v1\.(\d+)/.exec(version)?.[1] ?? 0) >= 28;
-}

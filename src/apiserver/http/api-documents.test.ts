@@ -7,7 +7,7 @@ const server = await TestHttps.open();
 afterAll(() => server.server.close());
 
 const discovery = "application/json;g=apidiscovery.k8s.io;as=APIGroupDiscoveryList";
-/** As kubectl has asked since 1.27. */
+/** As kubectl asks. */
 const newest = `${discovery};v=v2,${discovery};v=v2beta1,application/json`;
 
 describe("aggregated discovery", () => {
@@ -27,9 +27,9 @@ describe("aggregated discovery", () => {
     );
   });
 
-  it("speaks the older version to older clients, and old documents to who prefers them", async () => {
+  it("gives way to the plain document for a client that prefers that, or asks for a removed version", async () => {
     const headers = { accept: `${discovery};v=v2beta1,application/json` };
-    expect((await server.ask("/apis", { headers })).json.apiVersion).toBe("apidiscovery.k8s.io/v2beta1");
+    expect((await server.ask("/apis", { headers })).json.kind).toBe("APIGroupList");
     expect((await server.ask("/apis", { headers: { accept: `application/json,${newest}` } })).json.kind).toBe(
       "APIGroupList",
     );

@@ -4,7 +4,7 @@ import type { AnyResource } from "#api/resource.ts";
 import type { DiscoveredApi, DiscoveredApis } from "../aggregation/discovered-apis.ts";
 import { OpenApiDocuments, type PrebuiltOpenApi } from "../openapi/openapi-documents.ts";
 import { openApiReply } from "../openapi/openapi-reply.ts";
-import { type AggregatedVersion, aggregatedDiscovery } from "../routing/aggregated-discovery.ts";
+import { aggregatedDiscovery } from "../routing/aggregated-discovery.ts";
 import { parseMediaType } from "./accept.ts";
 import { compressDocument, documentReply, type KeptDocument } from "./kept-document.ts";
 import type { RequestTarget } from "./request-target.ts";
@@ -15,10 +15,7 @@ export interface ApiDocuments {
   reply(target: RequestTarget, headers: IncomingHttpHeaders): Promise<HttpReply | undefined>;
 }
 
-const aggregatedVersions: ReadonlyMap<string | undefined, AggregatedVersion> = new Map([
-  ["v2", "v2"],
-  ["v2beta1", "v2beta1"],
-]);
+const aggregatedType = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 
 /** Builds documents of the served kinds and those of extensions, and builds them again when either list changes. */
 export function createApiDocuments(
@@ -31,13 +28,10 @@ export function createApiDocuments(
   let openApi: OpenApiDocuments | undefined;
   const discovery = new Map<string, Promise<KeptDocument>>();
 
-  function aggregatedDocument(root: "/api" | "/apis", version: AggregatedVersion, all: readonly AnyResource[]) {
-    const contentType = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
-    const kept = discovery.get(`${root} ${version}`);
-    const document =
-      kept ?? compressDocument(contentType, JSON.stringify(aggregatedDiscovery(all, extensions, root, version)));
-    discovery.set(`${root} ${version}`, document);
-    return document;
+  function aggregatedDocument(root: "/api" | "/apis", all: readonly AnyResource[]) {
+    return discovery.getOrInsertComputed(root, () =>
+      compressDocument(aggregatedType, JSON.stringify(aggregatedDiscovery(all, extensions, root))),
+    );
   }
 
   return {
@@ -50,10 +44,10 @@ export function createApiDocuments(
         extensions = further;
         discovery.clear();
       }
-      if (isDiscovery) {
-        const version = wantedDiscovery(headers.accept);
-        return version && documentReply(await aggregatedDocument(path, version, all), headers);
-      }
+      if (isDiscovery)
+        return prefersAggregated(headers.accept)
+          ? documentReply(await aggregatedDocument(path, all), headers)
+          : undefined;
       const documents = await discovered.readOpenApi();
       if (openApi?.resources !== all || openApi.further !== documents)
         openApi = new OpenApiDocuments(all, documents, prebuilt, openApi);
@@ -62,16 +56,14 @@ export function createApiDocuments(
   };
 }
 
-/** The aggregated discovery version that the client prefers; undefined if it prefers plain JSON. */
-function wantedDiscovery(accept: string | undefined): AggregatedVersion | undefined {
-  for (const clause of accept?.split(",") ?? []) {
+/** Whether the Accept header lists aggregated discovery before plain JSON. */
+function prefersAggregated(accept = ""): boolean {
+  for (const clause of accept.split(",")) {
     const { type, parameters } = parseMediaType(clause);
     if (type !== "application/json" && type !== "*/*") continue;
-    const version = aggregatedVersions.get(parameters.get("v"));
-    const isAggregated =
-      parameters.get("g") === "apidiscovery.k8s.io" && parameters.get("as") === "APIGroupDiscoveryList";
-    if (isAggregated && version !== undefined) return version;
-    if (!parameters.has("as")) return undefined;
+    if (!parameters.has("as")) return false;
+    const asked = `${parameters.get("g")}/${parameters.get("v")} ${parameters.get("as")}`;
+    if (asked === "apidiscovery.k8s.io/v2 APIGroupDiscoveryList") return true;
   }
-  return undefined;
+  return false;
 }

@@ -1,5 +1,5 @@
 /**
- * The OpenAPI document as kubectl before 1.27 insists on it: gnostic's `openapi.v2.Document` in Protocol Buffers.
+ * The OpenAPI document as Kubernetes' Go client, and so Helm, asks for it: gnostic's `openapi.v2.Document` in Protocol Buffers.
  *
  * Field numbers are those of gnostic's OpenAPIv2.proto, for what a Kubernetes document uses of it.
  */

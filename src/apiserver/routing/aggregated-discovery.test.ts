@@ -6,7 +6,7 @@ const { resources } = builtInKinds;
 
 it("a version that an extension has taken over is listed once, as the extension serves it", () => {
   const taken = { group: "batch", version: "v1", resources: [] };
-  const { items } = aggregatedDiscovery(resources, [taken], "/apis", "v2");
+  const { items } = aggregatedDiscovery(resources, [taken], "/apis");
   const versions = items.find(({ metadata }) => metadata.name === "batch")?.versions ?? [];
   expect(versions.filter(({ version }) => version === "v1")).toEqual([
     { version: "v1", freshness: "Current", resources: [] },

@@ -1,18 +1,15 @@
-/** Aggregated discovery: all groups and kinds in one document, which kubectl asks for since 1.27. */
+/** Aggregated discovery: all groups and kinds in one document. */
 import type { ListedResource } from "#api/meta/api-resource-list.ts";
 import type { AnyResource } from "#api/resource.ts";
 import { subresourceEntry } from "#api/subresources.ts";
 import type { DiscoveredApi } from "../aggregation/discovered-apis.ts";
 import { listedVerbs, type ServedVersion, servedGroups } from "./served-groups.ts";
 
-export type AggregatedVersion = "v2" | "v2beta1";
-
 /** Builds the aggregated discovery document: the core group for `/api`, all other groups for `/apis`. */
 export function aggregatedDiscovery(
   resources: readonly AnyResource[],
   extensions: readonly DiscoveredApi[],
   root: "/api" | "/apis",
-  version: AggregatedVersion,
 ) {
   const groups = new Map(
     servedGroups(resources)
@@ -26,7 +23,7 @@ export function aggregatedDiscovery(
   }
   return {
     kind: "APIGroupDiscoveryList",
-    apiVersion: `apidiscovery.k8s.io/${version}`,
+    apiVersion: "apidiscovery.k8s.io/v2",
     metadata: {},
     items: Array.from(groups, ([name, versions]) => ({ metadata: { name, creationTimestamp: null }, versions })),
   };

@@ -1,21 +1,19 @@
-/** The discovery documents that every version of kubectl reads. */
+/** The plain discovery documents: one for all groups, and one for each group and each of its versions. */
 
 import type { GroupVersion } from "#api/kind-table.ts";
 import { type AnyResource, apiVersionOfResource } from "#api/resource.ts";
 import { type Subresource, subresourceEntry } from "#api/subresources.ts";
-import { preferredVersion } from "./old-kubectl.ts";
 import type { Route } from "./route.ts";
 import { listedVerbs, type ServedGroup, servedGroups } from "./served-groups.ts";
 
-/** Builds the discovery document for `route`; undefined if there is none. Old kubectl versions get their own. */
+/** Builds the discovery document for `route`; undefined if there is none. */
 export function buildDiscovery(
   route: Exclude<Route, { type: "resource" }>,
   resources: readonly AnyResource[],
-  userAgent?: string,
   aggregated: readonly GroupVersion[] = [],
 ): unknown {
   const groups = servedGroups(resources);
-  const named = () => groups.filter(({ name }) => name !== "").map((group) => groupOf(group, userAgent));
+  const named = () => groups.filter(({ name }) => name !== "").map(groupOf);
   switch (route.type) {
     case "coreVersions": {
       const versions = groups.find(({ name }) => name === "")?.versions.map(({ version }) => version);
@@ -58,11 +56,9 @@ function withAggregated(groups: readonly ListedGroup[], aggregated: readonly Gro
   return [...all.values()];
 }
 
-function groupOf(group: ServedGroup, userAgent: string | undefined): ListedGroup {
-  const { name, versions: served } = group;
+function groupOf({ name, versions: served }: ServedGroup): ListedGroup {
   const versions = served.map(({ version }) => ({ groupVersion: `${name}/${version}`, version }));
-  const preferred = preferredVersion(group, userAgent);
-  return { name, versions, preferredVersion: versions.find(({ version }) => version === preferred) };
+  return { name, versions, preferredVersion: versions[0] };
 }
 
 function resourceList(served: readonly AnyResource[]) {

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdir, readdir, readFile, realpath, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { Kubectl, kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { Kubectl, streamProtocols } from "#test/support/apiserver/streams/run-kubectl.ts";
 import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
 
 const fleet = await StreamFleet.open();
@@ -46,9 +46,9 @@ afterAll(async () => {
   await fleet.close();
 });
 
-describe.each(kubectls)("kubectl %s", (version, program) => {
-  const kubectl = new Kubectl(program, fleet.kubeconfig);
-  const target = join(fleet.directory, `target-${version}`);
+describe.each(streamProtocols)("kubectl over %s", (protocol) => {
+  const kubectl = new Kubectl(fleet.kubeconfig, protocol);
+  const target = join(fleet.directory, `target-${protocol}`);
 
   it("32: copies nothing outside the target, whatever the container packs", async () => {
     vi.stubEnv("PATH", `${programs}:${process.env["PATH"]}`);

@@ -9,7 +9,7 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { finished, Kubectl, kubectls } from "#test/support/apiserver/streams/run-kubectl.ts";
+import { finished, Kubectl, kubectlProgram, streamProtocols } from "#test/support/apiserver/streams/run-kubectl.ts";
 import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
 
 const fleet = await StreamFleet.open();
@@ -40,8 +40,8 @@ while True:
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 `;
 
-describe.each(kubectls)("kubectl %s", (version, program) => {
-  const kubectl = new Kubectl(program, fleet.kubeconfig);
+describe.each(streamProtocols)("kubectl over %s", (protocol) => {
+  const kubectl = new Kubectl(fleet.kubeconfig, protocol);
   const exec = (options: readonly string[], command: readonly string[], input?: Buffer | string) =>
     kubectl.run(["exec", ...options, "web", "--", ...command], input);
 
@@ -52,25 +52,18 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
       expect(stderr).toBe("err\ncommand terminated with exit code 3\n");
     });
 
-    it.each(["true", "false"])(
-      "delivers all output to a client that stalls (WebSockets: %s)",
-      { tags: "long", timeout: 90_000 },
-      async (hasWebSockets) => {
-        const args = ["--kubeconfig", fleet.kubeconfig, "exec", "web", "--", "head", "-c", "3500000", "/dev/zero"];
-        const client = spawn(program, args, {
-          env: { ...process.env, KUBECTL_REMOTE_COMMAND_WEBSOCKETS: hasWebSockets },
-        });
-        await once(client.stdout, "readable");
-        // The pauses are the input: the command ends while its output waits in buffers, and kubectl misses its pings.
-        await pause(4_000);
-        client.kill("SIGSTOP");
-        await pause(hasWebSockets === "true" ? 32_000 : 8_000);
-        client.kill("SIGCONT");
-        await pause(6_000);
-        const { code, stdout } = await finished(client);
-        expect({ code, length: stdout.length }).toEqual({ code: 0, length: 3_500_000 });
-      },
-    );
+    it("delivers all output to a client that stalls", { tags: "long", timeout: 90_000 }, async () => {
+      const client = kubectl.start("exec", "web", "--", "head", "-c", "3500000", "/dev/zero");
+      await once(client.stdout, "readable");
+      // The pauses are the input: the command ends while its output waits in buffers, and kubectl misses its pings.
+      await pause(4_000);
+      client.kill("SIGSTOP");
+      await pause(protocol === "websocket" ? 32_000 : 8_000);
+      client.kill("SIGCONT");
+      await pause(6_000);
+      const { code, stdout } = await finished(client);
+      expect({ code, length: stdout.length }).toEqual({ code: 0, length: 3_500_000 });
+    });
 
     it("tells a process that its input has ended", async () => {
       const { code, stdout } = await exec(["-i"], ["sh", "-c", "cat; echo end"], "hello\n");
@@ -122,8 +115,8 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
 
     it("has a terminal that follows the client's size", async () => {
       const script = 'stty size; until [ "$(stty size)" = "44 122" ]; do sleep 0.05; done; stty size; exit 5';
-      const command = [program, "--kubeconfig", fleet.kubeconfig, "exec", "-it", "web", "--", "sh", "-c", script];
-      const client = spawn("python3", ["-c", clientInTerminal, ...command]);
+      const command = [kubectlProgram, "--kubeconfig", fleet.kubeconfig, "exec", "-it", "web", "--", "sh", "-c", script];
+      const client = spawn("python3", ["-c", clientInTerminal, ...command], { env: kubectl.env });
       const { stdout, code } = await finished(client);
       expect(stdout.toString().split(/\r*\n/u)).toEqual(expect.arrayContaining(["33 111", "44 122"]));
       expect(code).toBe(5);
@@ -142,13 +135,13 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
   });
 
   it("copies both ways", async () => {
-    const [from, there, back] = ["from", "there", "back"].map((name) => join(fleet.directory, `${name}-${version}`));
+    const [from, there, back] = ["from", "there", "back"].map((name) => join(fleet.directory, `${name}-${protocol}`));
     if (from === undefined || there === undefined || back === undefined) throw new Error("three paths");
     await mkdir(from);
     await mkdir(there);
     await writeFile(join(from, "large"), large);
     expect(await kubectl.run(["cp", from, `web:${there}`])).toMatchObject({ code: 0 });
-    const copied = join(there, `from-${version}`);
+    const copied = join(there, `from-${protocol}`);
     expect(sha(await readFile(join(copied, "large")))).toBe(sha(large));
     expect(await kubectl.run(["cp", `web:${copied}`, back])).toMatchObject({ code: 0 });
     expect(sha(await readFile(join(back, "large")))).toBe(sha(large));
@@ -177,10 +170,7 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
       expect(all.map(sha)).toEqual(all.map(() => sha(part)));
     });
 
-    // kubectl 1.20 neither reads nor resets the abandoned stream, and then blocks on its own queue of frames.
-    const hangs = version.startsWith("v1.20.");
-    it.skipIf(hangs && kubectls.length > 1)("goes on after an abandoned download", async ({ skip }) => {
-      skip(hangs, "needs a kubectl newer than 1.20 in /usr/bin");
+    it("goes on after an abandoned download", async () => {
       const port = await forwardTo(webServer());
       await (await request(port, "/large")).body?.cancel();
       // The second download is large, so that frames of the abandoned one arrive before it ends.
@@ -196,7 +186,7 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
   });
 
   it("shows logs: all, the end, and as they come", async () => {
-    const file = join(fleet.directory, `log-${version}`);
+    const file = join(fleet.directory, `log-${protocol}`);
     await writeFile(file, "one\ntwo\n");
     fleet.board.logs.set("main", file);
     expect((await kubectl.run(["logs", "web"])).stdout.toString()).toBe("one\ntwo\n");
@@ -221,12 +211,12 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
       state: { waiting: { reason: "ContainerCreating" } },
     };
     await fleet.addPod(
-      `new-${version}`.replaceAll(/[^a-z0-9-]/gu, "-"),
+      `new-${protocol}`.replaceAll(/[^a-z0-9-]/gu, "-"),
       ["main"],
       {},
       { phase: "Pending", containerStatuses: [waiting] },
     );
-    const fresh = await kubectl.run(["logs", `new-${version}`.replaceAll(/[^a-z0-9-]/gu, "-")]);
+    const fresh = await kubectl.run(["logs", `new-${protocol}`.replaceAll(/[^a-z0-9-]/gu, "-")]);
     expect(fresh).toMatchObject({ code: 1, stderr: expect.stringContaining("is waiting to start: ContainerCreating") });
     expect(await kubectl.run(["logs", "web", "-p"])).toMatchObject({
       code: 1,
@@ -235,7 +225,7 @@ describe.each(kubectls)("kubectl %s", (version, program) => {
   });
 
   it("is told when the board is unplugged", async () => {
-    const file = join(fleet.directory, `unplugged-${version}`);
+    const file = join(fleet.directory, `unplugged-${protocol}`);
     await writeFile(file, "one\n");
     fleet.board.logs.set("main", file);
     const command = finished(kubectl.start("exec", "web", "--", "sleep", "1000"));

@@ -1,6 +1,6 @@
 /**
- * Handles the last-applied-configuration annotation when a user changes from client-side to server-side apply. Old
- * versions of kubectl leave this to the server.
+ * Handles the last-applied-configuration annotation when a user changes from client-side to server-side apply, as
+ * Kubernetes' API server does.
  */
 import { lastAppliedAnnotation } from "#api/meta/last-applied-annotation.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";

@@ -181,6 +181,11 @@ spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, s
       'unknown field "dta"',
     ],
     ["a kind in other letters", "apiVersion: v1\nkind: configmap\nmetadata: {name: a}\n", "did you mean ConfigMap?"],
+    [
+      "a removed version",
+      "apiVersion: batch/v1beta1\nkind: CronJob\nmetadata: {name: a}\n",
+      'no matches for kind "CronJob" in version "batch/v1beta1", which Kubernetes has removed: write it for batch/v1',
+    ],
     ["a kind that is not served", "apiVersion: v9\nkind: Thing\nmetadata: {name: a}\n", "does not serve Thing of v9"],
     [
       "a kind of Flux",

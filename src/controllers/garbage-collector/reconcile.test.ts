@@ -142,6 +142,17 @@ describe("the garbage collector", () => {
     await untilGone(server, `${maps}/stray`);
   });
 
+  it("finds an owner that is named in a removed API version", async () => {
+    const server = await collecting();
+    const roles = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles";
+    const owner = { ...bare(await create(server, roles, "owner")), apiVersion: "rbac.authorization.k8s.io/v1beta1" };
+    await create(server, maps, "owned", [owner]);
+    await settled(server);
+    expect((await server.get(`${maps}/owned`)).status).toBe(200);
+    await server.send("DELETE", `${roles}/owner`);
+    await untilGone(server, `${maps}/owned`);
+  });
+
   it("leaves alone whose owners nobody can find: of a kind that is not served, or in a namespace that is not said", async () => {
     const server = await collecting();
     const foreign = { apiVersion: "example.com/v1", kind: "Thing", metadata: { name: "x", uid: "x" } };

@@ -57,6 +57,13 @@ describe("an autoscaler on three boards", () => {
     await replicasAre(1);
   });
 
+  it("finds a target that it names in a removed API version", async () => {
+    await startWith(1);
+    load.cpuNanoCores.set("web-", 60_000_000);
+    await autoscale("web", { scaleTargetRef: { ...scaleTargetRef, apiVersion: "apps/v1beta1" }, maxReplicas: 2 });
+    await replicasAre(2);
+  });
+
   it("writes nothing while nothing changes, and measures nothing where there is no autoscaler", async () => {
     await startWith(2);
     await fleet.pass(60_000);

@@ -2,6 +2,7 @@
 
 import { ApiError } from "#api/api-error.ts";
 import { isPlainObject } from "#api/meta/schema.ts";
+import { describeRemoval } from "#api/removed-versions.ts";
 import { applyManager, applyObject } from "#api/requests/apply-object.ts";
 import { KindFinder } from "#api/requests/kind-finder.ts";
 import { findObject } from "#api/requests/plain-objects.ts";
@@ -55,8 +56,10 @@ export class Applier {
     try {
       const path = await this.#kinds.pathOf({ apiVersion, kind, namespace, name });
       if (path === undefined) {
-        if (needs !== undefined) return { type: "later", needs };
-        return refusedOutcome([{ line: manifest.line, message: `The kind ${kind} does not exist in ${apiVersion}.` }]);
+        const removal = describeRemoval(apiVersion, kind);
+        if (needs !== undefined && removal === undefined) return { type: "later", needs };
+        const message = removal ?? `The kind ${kind} does not exist in ${apiVersion}.`;
+        return refusedOutcome([{ line: manifest.line, message }]);
       }
       // The user may be allowed to write an object, but not to read it.
       const before = await findObject(this.#api.send, path).catch(ignoreStatus(httpStatus.forbidden));

@@ -5,7 +5,6 @@ const metadata = { name: "policy" };
 const group = "admissionregistration.k8s.io";
 const mutating = kindUnderTest(`${group}/v1`, "MutatingWebhookConfiguration");
 const validating = kindUnderTest(`${group}/v1`, "ValidatingWebhookConfiguration");
-const older = kindUnderTest(`${group}/v1beta1`, "ValidatingWebhookConfiguration");
 const rule = { operations: ["CREATE"], apiGroups: [""], apiVersions: ["v1"], resources: ["pods"] };
 const service = { namespace: "default", name: "hook" };
 
@@ -87,13 +86,7 @@ describe("a webhook configuration", () => {
     expect(errors(webhook(), webhook())).toEqual(['webhooks[1].name: Duplicate value: "pods.policy.example.com"']);
   });
 
-  it("of v1beta1 may do more, and a client of v1 may go on to change the rest of it", () => {
-    const { sideEffects: _, admissionReviewVersions: __, ...lax } = webhook();
-    const stored = older.conversion?.toStored(created(older, { metadata, webhooks: [lax] }));
-    expect(stored).toMatchObject({
-      apiVersion: `${group}/v1`,
-      webhooks: [{ sideEffects: "Unknown", failurePolicy: "Ignore", matchPolicy: "Exact", timeoutSeconds: 30 }],
-    });
+  it("that is stored with side effects may go on having some, and no other one gets them", () => {
     const unknown = { metadata, webhooks: [webhook({ sideEffects: "Unknown" })] };
     expect(updateErrors(validating, unknown, { metadata, webhooks: [webhook({ sideEffects: "Some" })] })).toEqual([]);
     expect(updateErrors(validating, { metadata, webhooks: [webhook()] }, unknown)).toEqual([

@@ -18,7 +18,6 @@ import {
 const harmlessSideEffects = ["None", "NoneOnDryRun"] as const;
 const timeoutSecondsMax = 30;
 
-/** The webhook fields with their `v1` defaults. `v1beta1` overrides some of them. */
 export const webhookFields = {
   name: z.string().default(""),
   clientConfig: webhookClientConfigSchema.prefault({}),

@@ -74,16 +74,7 @@ function clearUnusedWebhook(conversion: unknown): unknown {
   return isIdle ? { ...conversion, webhook: {} } : conversion;
 }
 
-/** The fields of a printer column, except for the JSONPath, whose field name differs in `v1beta1`. */
-export const columnFields = {
-  name: requiredText,
-  type: requiredText,
-  format: text,
-  description: text,
-  priority: int32,
-};
-
-export const customVersionSchema = define(
+const customVersionSchema = define(
   `${prefix}.CustomResourceDefinitionVersion`,
   "One version of the kind.",
   {
@@ -111,7 +102,11 @@ export const customVersionSchema = define(
     additionalPrinterColumns: z
       .array(
         define(`${prefix}.CustomResourceColumnDefinition`, "A column of `kubectl get`.", {
-          ...columnFields,
+          name: requiredText,
+          type: requiredText,
+          format: text,
+          description: text,
+          priority: int32,
           jsonPath: requiredText,
         }),
       )

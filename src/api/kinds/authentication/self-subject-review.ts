@@ -1,7 +1,4 @@
-/**
- * SelfSubjectReview, in three versions: it answers with the user who sends it. `kubectl auth whoami` uses v1alpha1 in
- * 1.26.
- */
+/** SelfSubjectReview answers with the user who sends it. */
 import type { z } from "zod";
 import { defineReview } from "../../define-review.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
@@ -10,44 +7,27 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import type { Resource } from "../../resource.ts";
 import { userInfoSchema } from "./user-info.ts";
 
-const group = "authentication.k8s.io";
-const plural = "selfsubjectreviews";
+const prefix = "io.k8s.api.authentication.v1";
 
-function buildReviewSchema(version: string) {
-  const prefix = `io.k8s.api.authentication.${version}`;
-  return define(
-    `${prefix}.SelfSubjectReview`,
-    "Returns the identity of the caller.",
-    {
-      ...typeMeta(`${group}/${version}`, "SelfSubjectReview"),
-      metadata: objectMetaSchema,
-      status: define(`${prefix}.SelfSubjectReviewStatus`, "Who the asker is.", {
-        userInfo: userInfoSchema.default({}),
-      }).optional(),
-    },
-    { status: "The answer." },
-  );
-}
-export type SelfSubjectReview = z.infer<ReturnType<typeof buildReviewSchema>>;
+const schema = define(
+  `${prefix}.SelfSubjectReview`,
+  "Returns the identity of the caller.",
+  {
+    ...typeMeta("authentication.k8s.io/v1", "SelfSubjectReview"),
+    metadata: objectMetaSchema,
+    status: define(`${prefix}.SelfSubjectReviewStatus`, "Who the asker is.", {
+      userInfo: userInfoSchema.default({}),
+    }).optional(),
+  },
+  { status: "The answer." },
+);
+export type SelfSubjectReview = z.infer<typeof schema>;
 
-function defineReviewVersion(version: string): Resource<SelfSubjectReview> {
-  const schema = buildReviewSchema(version);
-  return defineReview<SelfSubjectReview>({
-    group,
-    version,
-    kind: "SelfSubjectReview",
-    plural,
-    namespaced: false,
-    schema,
-  });
-}
-
-export const selfSubjectReviewResource = defineReviewVersion("v1");
-export const betaSelfSubjectReviewResource = defineReviewVersion("v1beta1");
-export const alphaSelfSubjectReviewResource = defineReviewVersion("v1alpha1");
-
-/** Returns the SelfSubjectReview resource of the given version, or of `v1` if the version is unknown. */
-export function selfSubjectReviewForVersion(version: string): Resource<SelfSubjectReview> {
-  const older = [betaSelfSubjectReviewResource, alphaSelfSubjectReviewResource];
-  return older.find((resource) => resource.version === version) ?? selfSubjectReviewResource;
-}
+export const selfSubjectReviewResource: Resource<SelfSubjectReview> = defineReview<SelfSubjectReview>({
+  group: "authentication.k8s.io",
+  version: "v1",
+  kind: "SelfSubjectReview",
+  plural: "selfsubjectreviews",
+  namespaced: false,
+  schema,
+});

@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { lifetimes } from "#lib/lifetimes.ts";
 import { type Column, defineResource } from "../../define-resource.ts";
-import { defineVersion } from "../../define-version.ts";
 import { hostnameWarnings } from "../../effects/typing-warnings.ts";
 import { objectMetaSchema, templateMetaSchema } from "../../meta/object-meta.ts";
 import { define, definitionPrefix, int32Value, int64, pointerText, requiredText, text } from "../../meta/schema.ts";
@@ -165,24 +164,3 @@ function validateCronJob({ metadata, spec }: CronJob): Cause[] {
 function checkTimeZoneSpelling(name: string): string | undefined {
   return /(^|\/)[a-z]/.test(name) ? "must be written as in the time zone database, such as Europe/Berlin" : undefined;
 }
-
-const olderCronJobSchema = define(
-  "io.k8s.api.batch.v1beta1.CronJob",
-  "Creates Jobs on a schedule.",
-  {
-    ...typeMeta("batch/v1beta1", "CronJob"),
-    metadata: objectMetaSchema,
-    spec: cronJobSpecSchema,
-    status: cronJobStatusSchema.default({}),
-  },
-  { spec: "Desired state.", status: "Current state; written by the fleet." },
-);
-type OlderCronJob = z.infer<typeof olderCronJobSchema>;
-
-export const olderCronJobResource: Resource<OlderCronJob> = defineVersion<OlderCronJob, CronJob>(cronJobResource, {
-  version: "v1beta1",
-  schema: olderCronJobSchema,
-  deprecated: { since: 21, removed: 25 },
-  toStored: (cronJob) => ({ ...cronJob, apiVersion: "batch/v1" }),
-  fromStored: (cronJob) => ({ ...cronJob, apiVersion: "batch/v1beta1" }),
-});

@@ -1,4 +1,4 @@
-/** Ingresses of `extensions/v1beta1` and `networking.k8s.io/v1beta1`, whose backends are `serviceName` and `servicePort`. */
+/** Ingresses of `extensions/v1beta1`, whose backends are `serviceName` and `servicePort`. */
 import { z } from "zod";
 import { defineVersion } from "../../define-version.ts";
 import { intOrStringSchema } from "../../meta/int-or-string.ts";
@@ -15,7 +15,8 @@ import {
   ingressStatusSchema,
 } from "./ingress-spec.ts";
 
-const prefix = "io.k8s.api.networking.v1beta1";
+const prefix = "io.k8s.api.extensions.v1beta1";
+const apiVersion = "extensions/v1beta1";
 
 interface OlderBackend {
   serviceName?: string | undefined;
@@ -78,47 +79,35 @@ function toV1beta1Backend({ service, ...backend }: IngressBackend): OlderBackend
   return { ...backend, serviceName: service.name, ...(servicePort !== undefined && { servicePort }) };
 }
 
-function ingressVersion(
-  group: "extensions" | "networking.k8s.io",
-  deprecated: { readonly since: number; readonly removed: number },
-) {
-  const apiVersion = `${group}/v1beta1` as const;
-  const schema = define(
-    `io.k8s.api.${group === "extensions" ? group : "networking"}.v1beta1.Ingress`,
-    "Routes HTTP requests from outside to services, by host and path.",
-    {
-      ...typeMeta(apiVersion, "Ingress"),
-      metadata: objectMetaSchema,
-      spec: specSchema.default({}),
-      status: ingressStatusSchema.prefault({}),
-    },
-  );
-  return defineVersion<z.infer<typeof schema>, Ingress>(ingressResource, {
-    group,
-    version: "v1beta1",
-    schema,
-    deprecated,
-    isHidden: true,
-    toStored: ({ spec: { backend, rules, ...spec }, ...same }) => ({
-      ...same,
-      apiVersion: "networking.k8s.io/v1",
-      spec: {
-        ...spec,
-        ...(backend && { defaultBackend: toV1Backend(backend) }),
-        ...(rules && { rules: convertRuleBackends(rules, toV1Backend) }),
-      },
-    }),
-    fromStored: ({ spec: { defaultBackend, rules, ...spec }, ...same }) => ({
-      ...same,
-      apiVersion,
-      spec: {
-        ...spec,
-        ...(defaultBackend && { backend: toV1beta1Backend(defaultBackend) }),
-        ...(rules && { rules: convertRuleBackends(rules, toV1beta1Backend) }),
-      },
-    }),
-  });
-}
+const schema = define(`${prefix}.Ingress`, "Routes HTTP requests from outside to services, by host and path.", {
+  ...typeMeta(apiVersion, "Ingress"),
+  metadata: objectMetaSchema,
+  spec: specSchema.default({}),
+  status: ingressStatusSchema.prefault({}),
+});
 
-export const extensionsIngressResource: Resource = ingressVersion("extensions", { since: 14, removed: 22 });
-export const olderIngressResource: Resource = ingressVersion("networking.k8s.io", { since: 19, removed: 22 });
+export const extensionsIngressResource: Resource = defineVersion<z.infer<typeof schema>, Ingress>(ingressResource, {
+  group: "extensions",
+  version: "v1beta1",
+  schema,
+  deprecated: { since: 14, removed: 22 },
+  isHidden: true,
+  toStored: ({ spec: { backend, rules, ...spec }, ...same }) => ({
+    ...same,
+    apiVersion: "networking.k8s.io/v1",
+    spec: {
+      ...spec,
+      ...(backend && { defaultBackend: toV1Backend(backend) }),
+      ...(rules && { rules: convertRuleBackends(rules, toV1Backend) }),
+    },
+  }),
+  fromStored: ({ spec: { defaultBackend, rules, ...spec }, ...same }) => ({
+    ...same,
+    apiVersion,
+    spec: {
+      ...spec,
+      ...(defaultBackend && { backend: toV1beta1Backend(defaultBackend) }),
+      ...(rules && { rules: convertRuleBackends(rules, toV1beta1Backend) }),
+    },
+  }),
+});

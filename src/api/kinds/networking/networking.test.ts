@@ -204,12 +204,4 @@ describe("an EndpointSlice", () => {
       Endpoints: "<unset>",
     });
   });
-
-  it("is an older one with its zone among labels", () => {
-    const older = kindUnderTest("discovery.k8s.io/v1beta1", "EndpointSlice");
-    const topology = { "topology.kubernetes.io/zone": "z", rack: "r" };
-    const body = { metadata, addressType: "IPv4", endpoints: [{ addresses: ["10.42.0.2"], topology }] };
-    const stored = older.conversion?.toStored(older.prepareForCreate(created(older, body)));
-    expect(stored).toMatchObject({ endpoints: [{ zone: "z", deprecatedTopology: { rack: "r" } }] });
-  });
 });

@@ -8,7 +8,7 @@ export const evictionSchema = define(
   "io.k8s.api.policy.v1.Eviction",
   "Evicts a pod from its node, if its disruption budgets allow it.",
   {
-    // Clients before 1.22 send v1beta1, which means the same.
+    // Kubernetes still accepts v1beta1 in this body, where it means the same.
     apiVersion: z.enum(["policy/v1", "policy/v1beta1"]),
     kind: z.literal("Eviction"),
     metadata: objectMetaSchema.prefault({}),

@@ -1,5 +1,6 @@
 /** The error for a manifest whose kind the fleet lacks. For the kinds of well-known add-ons, it names what to write instead. */
 import { UsageError } from "#lib/errors.ts";
+import { describeRemoval } from "../../removed-versions.ts";
 
 const source = "write a ManifestSource, which follows a git repository";
 
@@ -32,6 +33,8 @@ const replacements: readonly (readonly [RegExp, string])[] = [
 
 /** `nearKind` is a served kind with a similar name. */
 export function unservedKindError(apiVersion: string, kind: string, nearKind?: string): UsageError {
+  const removal = describeRemoval(apiVersion, kind);
+  if (removal !== undefined) return new UsageError(removal);
   const name = `${apiVersion.split("/")[0]}/${kind}`;
   const guess = nearKind === undefined || nearKind === kind ? "" : `did you mean ${nearKind}? `;
   const remedy = replacements.find(([pattern]) => pattern.test(name))?.[1] ?? `${guess}see \`bramble api-resources\``;

@@ -144,16 +144,6 @@ describe("who may manage roles", () => {
     );
   });
 
-  it("grants nothing else in an older version either", async () => {
-    const path = "/apis/rbac.authorization.k8s.io/v1beta1/namespaces/default/roles";
-    const role = (name: string, resources: readonly string[]) => ({
-      metadata: { name },
-      rules: [{ verbs: ["get"], apiGroups: [""], resources }],
-    });
-    expect(await asUser("owner", path, "POST", role("older-secrets", ["secrets"]))).toMatchObject({ status: 403 });
-    expect(await asUser("owner", path, "POST", role("older-pods", ["pods"]))).toMatchObject({ status: 201 });
-  });
-
   it("binds what he has, and nothing else", async () => {
     const bind = (role: string) =>
       asUser("owner", bindings, "POST", {

@@ -1,10 +1,7 @@
 /** Answers token and access reviews, which report a user's identity and rights and are never stored. */
 import { ApiError } from "#api/api-error.ts";
 import type { Identity } from "#api/exchange.ts";
-import {
-  selfSubjectReviewForVersion,
-  selfSubjectReviewResource,
-} from "#api/kinds/authentication/self-subject-review.ts";
+import { selfSubjectReviewResource } from "#api/kinds/authentication/self-subject-review.ts";
 import { type TokenReview, tokenReviewResource } from "#api/kinds/authentication/token-review.ts";
 import type { UserInfo } from "#api/kinds/authentication/user-info.ts";
 import { selfSubjectAccessReviewResource } from "#api/kinds/authorization/self-subject-access-review.ts";
@@ -36,7 +33,7 @@ export async function answerReview(access: Access, request: Asked): Promise<ApiO
   const { authorizer } = access;
   switch (qualifiedPlural(request.resource)) {
     case qualifiedPlural(selfSubjectReviewResource): {
-      const review = parseReview(selfSubjectReviewForVersion(request.resource.version), request);
+      const review = parseReview(selfSubjectReviewResource, request);
       const status = { userInfo: userInfo(identity) };
       if (review.metadata.annotations?.[ownNamespacesAnnotation] === undefined) return { ...review, status };
       const annotations = { [ownNamespacesAnnotation]: listOwnNamespaces(await access.policy(), identity).join(",") };

@@ -58,7 +58,7 @@ async function joinStreams(
     data.finish();
     const failure = await findStreamFailure(stream);
     if (failure !== undefined) return data.gone.aborted ? undefined : failure;
-    // End the error channel first, because older clients wait for that before they close their direction.
+    // End the error channel first, because Kubernetes' Go client waits for that before it closes the local connection.
     error.finish();
     if (!hasHalfClose) stream.finish(0);
     await stream.ended;

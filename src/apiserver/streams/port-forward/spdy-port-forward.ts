@@ -36,7 +36,8 @@ export class SpdyPortForward {
 
   /** Adds a stream to its pair, and starts forwarding when both are there. Returns false if it does not fit. */
   #addToPair(stream: SpdyStream, type: "data" | "error", port: number): boolean {
-    const id = stream.headers.get("requestid") ?? deriveRequestId(type, stream.id);
+    const id = stream.headers.get("requestid");
+    if (id === undefined) return false;
     const pair = this.#pairs.get(id) ?? this.#openPair(id, port);
     if (pair[type] !== undefined || pair.port !== port) return false;
     pair[type] = stream;
@@ -67,9 +68,4 @@ export class SpdyPortForward {
     this.#pairs.get(id)?.cancel();
     this.#pairs.delete(id);
   }
-}
-
-/** Derives a request ID for old clients that send none: they open the error stream, then the data stream. */
-function deriveRequestId(type: "data" | "error", streamId: number): string {
-  return `stream ${type === "error" ? streamId : streamId - 2}`;
 }

@@ -6,7 +6,7 @@ import { HeaderPacker, HeaderUnpacker, headerBlockBytesMax } from "./header-bloc
 import { spdyDictionary, spdyDictionaryId } from "./spdy-dictionary.ts";
 import { SpdyError, type SpdyFrame } from "./spdy-frame.ts";
 
-/** What kubectl 1.20 sends for `exec -i` with `hi` as its input. */
+/** What kubectl sends for `exec -i` with `hi` as its input. */
 const kubectlExec = [
   "80030001000000290000000100000000000078f9e3c6a7c26260606004a7b392a2d4c45c6851c29a0a0a6800000000ffff",
   "800300010000001700000003000000000000c22e555c92929907000000ffff",

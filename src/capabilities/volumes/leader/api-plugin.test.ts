@@ -36,12 +36,3 @@ it("a claim with a time for the trash is told that only its class has one", () =
     expect.stringContaining("StorageClass"),
   ]);
 });
-
-it("an older version of StorageClass has the same rules, and still belongs to the stored version", () => {
-  const older = kinds.findKind("storage.k8s.io/v1beta1", "StorageClass") ?? expect.unreachable();
-  const metadata = { name: "slow", annotations: { "bramble.io/trash-time": "soon" } };
-  expect(older.validateSubmitted?.(parseOrRefuse(older, { metadata, provisioner: "a" }))).toMatchObject([
-    { field: "metadata.annotations[bramble.io/trash-time]" },
-  ]);
-  expect(older.conversion?.stored).toBe(kinds.findKind("storage.k8s.io/v1", "StorageClass"));
-});

@@ -1,30 +1,14 @@
-/** Runs real `kubectl`s: Debian's, which speaks SPDY, and where the machine has a newer one, that too, with WebSockets. */
-import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from "node:child_process";
-import { existsSync } from "node:fs";
+/** Runs the real `kubectl`. */
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
 
-const debiansOwn = join(import.meta.dirname, "../../../../.tools/kubectl");
+/** `scripts/setup test` unpacks it. */
+export const kubectlProgram = join(import.meta.dirname, "../../../../.tools/kubectl");
 
-interface ClientVersion {
-  readonly clientVersion: { readonly gitVersion: string };
-}
-
-function versionOf(program: string): string {
-  const { clientVersion }: ClientVersion = JSON.parse(
-    execFileSync(program, ["version", "--client", "--output=json"]).toString(),
-  );
-  return clientVersion.gitVersion;
-}
-
-/** `scripts/setup test` unpacks the first. */
-const programs = [debiansOwn, ...["/usr/bin/kubectl"].filter((program) => existsSync(program))];
-
-/** One program for each version: on Debian 12, both are the same. */
-export const kubectls: readonly (readonly [version: string, program: string])[] = [
-  ...new Map(programs.map((program) => [versionOf(program), program])),
-];
+/** kubectl prefers WebSockets for its streams. Many other programs that are written in Go speak only SPDY. */
+export const streamProtocols = ["websocket", "spdy"] as const;
 
 export interface Finished {
   readonly code: number | null;
@@ -33,12 +17,17 @@ export interface Finished {
 }
 
 export class Kubectl {
-  readonly #program: string;
   readonly #kubeconfig: string;
+  readonly env: NodeJS.ProcessEnv;
 
-  constructor(program: string, kubeconfig: string) {
-    this.#program = program;
+  constructor(kubeconfig: string, protocol: (typeof streamProtocols)[number] = "websocket") {
     this.#kubeconfig = kubeconfig;
+    const hasWebSockets = String(protocol === "websocket");
+    this.env = {
+      ...process.env,
+      KUBECTL_REMOTE_COMMAND_WEBSOCKETS: hasWebSockets,
+      KUBECTL_PORT_FORWARD_WEBSOCKETS: hasWebSockets,
+    };
   }
 
   /** The client ends with the test, so that a failed test leaves no stream open for the next. */
@@ -57,7 +46,7 @@ export class Kubectl {
   }
 
   #spawn(args: readonly string[]): ChildProcessWithoutNullStreams {
-    return spawn(this.#program, ["--kubeconfig", this.#kubeconfig, ...args]);
+    return spawn(kubectlProgram, ["--kubeconfig", this.#kubeconfig, ...args], { env: this.env });
   }
 }
 
