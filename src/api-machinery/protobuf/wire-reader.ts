@@ -97,7 +97,8 @@ export function bytesOf(field: WireField): Uint8Array {
   throw new MalformedProtobufError(`field ${field.number} must not be a number`);
 }
 
-const utf8 = new TextDecoder("utf-8", { fatal: true });
+/** A byte order mark belongs to its text, such as a file in a ConfigMap. */
+const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Decodes UTF-8. Throws `MalformedProtobufError` for invalid bytes. */
 export function utf8Text(bytes: Uint8Array): string {
