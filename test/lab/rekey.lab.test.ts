@@ -17,6 +17,7 @@ import { renewPath } from "#protocol/operations-exchange.ts";
 import { rekeyPath } from "#protocol/rekey-exchange.ts";
 import { brambleProcess } from "./bramble-process.ts";
 import { FleetApi } from "./fleet-api.ts";
+import { kubectlProgram } from "./kubectl.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram, startBramble } from "./lab-board.ts";
 import { joinAnew } from "./lab-fleet.ts";
@@ -74,7 +75,7 @@ async function accountFile(board: string, pod: string, file: string): Promise<st
 async function askApiFromPod(board: string, pod: string, host = defaultServiceRange.apiAddress): Promise<string> {
   const pid = await lab.docker(board, "inspect", "--format", "{{.State.Pid}}", await containerOf(board, pod));
   const token = await accountFile(board, pod, "token");
-  const client = `kubectl --kubeconfig /dev/null --server https://${host} --certificate-authority ${firstPodCa}`;
+  const client = `${kubectlProgram()} --kubeconfig /dev/null --server https://${host} --certificate-authority ${firstPodCa}`;
   const line = `--target ${pid.trim()} --net ${client} --token ${token} --request-timeout 10s get --raw /api`;
   return lab.on(board)(["nsenter", ...line.split(" ")]);
 }
