@@ -8,10 +8,6 @@ export const nextKeyAnnotation = "bramble.io/wireguard-next-public-key";
 export const endpointAnnotation = "bramble.io/wireguard-endpoint";
 /** On Nodes, by the board: its LAN, and the paths that differ from what that suggests. All boards plan their paths from it. */
 export const placeAnnotation = "bramble.io/wireguard-place";
-/** On Nodes, by the board: the voters that can relay its traffic with boards of earlier releases, best first. */
-export const relaysAnnotation = "bramble.io/wireguard-relays";
-/** On Nodes, by the board: the boards that it reaches only through a relay, if either has an earlier release. */
-export const relayedAnnotation = "bramble.io/wireguard-relayed";
 /** On Nodes, by the board: the last request for a new key that it has accepted. */
 export const rotatedKeyAnnotation = "bramble.io/rotated-wireguard-key";
 /** On Nodes, by the board: its configuration key `serverName`. Boards in other networks reach a voter under these names. */

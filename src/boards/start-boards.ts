@@ -165,9 +165,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
           () => {},
         );
       } else if (kind === "tunnel") {
-        // A voter of an earlier release closes a connection on which it gets a note.
-        if (source.voters().every(({ passesNotes }) => passesNotes))
-          passNote({ ...sentNoteSchema.parse(body), from: board });
+        passNote({ ...sentNoteSchema.parse(body), from: board });
       } else if (kind === "report") {
         desk.receive(board, reportSchema.parse(body));
       } else {

@@ -25,12 +25,10 @@ import {
   tunnelName,
 } from "./ports.ts";
 import { PathKeeper } from "./reachability/path-keeper.ts";
-import { PathWatch } from "./reachability/path-watch.ts";
 import type { QuietPathsOptions } from "./reachability/quiet-paths.ts";
 import { reconcileBridge, reconcileRoutingRules, reconcileTunnel } from "./reconcile-mesh.ts";
 import { type Mesh, type MeshNode, type MeshPeer, type MeshVoter, meshFingerprint, planMesh } from "./render/mesh.ts";
-import { isDoorbell, renderKeepalives, renderPeerResets } from "./render/peer-changes.ts";
-import { readPathReport, writePathReport } from "./render/relays.ts";
+import { isDoorbell, renderKeepalives } from "./render/peer-changes.ts";
 import { type Routes, readRoutes, renderRuleTable } from "./render/rule-table.ts";
 import { attachedNetworks } from "./render/segment-sizes.ts";
 
@@ -50,10 +48,7 @@ export interface BoardMeshOptions {
   readonly podCidrFleet: string;
   /** The range of Service addresses, such as `10.43.0.0/16`. */
   readonly serviceCidr: string;
-  /** Interval of keep-alive packets on the paths that are always kept alive. */
-  readonly keepaliveSeconds?: number;
-  /** Without this, the board must not publish a place. */
-  readonly quietPaths?: QuietPathPorts & QuietPathsOptions;
+  readonly quietPaths: QuietPathPorts & QuietPathsOptions;
   /** Called with annotations for the board's Node when its key or its paths to other boards have changed. */
   readonly onAnnotations?: (annotations: Readonly<Record<string, string>>) => void;
   /** Called for each object that does not work as declared, because the kernel refuses its rules. */
@@ -83,8 +78,8 @@ const bridgeDamage = `the bridge ${bridgeName} was down or gone, or had lost a r
 const checkMs = 60_000;
 /** Only every fifth check covers the bridge and the rules: listing them starts a process, and probes find damage sooner. */
 const checksPerFullCheck = 5;
-/** Interval of checks while a new peer has made no handshake. */
-const newPeerCheckMs = 5_000;
+/** Interval of checks while the board replaces its key. */
+const newKeyCheckMs = 5_000;
 const probesPerTunnelProbe = 6;
 
 export class BoardMesh {
@@ -92,8 +87,7 @@ export class BoardMesh {
   readonly #options: BoardMeshOptions;
   readonly #onChecked: (podCidr: string) => void;
   readonly #rotation: KeyRotation;
-  readonly #paths: PathWatch;
-  readonly #keeper: PathKeeper | undefined;
+  readonly #keeper: PathKeeper;
   readonly #loop: PartLoop;
   /** The peers' endpoints by public key, as their Nodes had them at the last check. */
   readonly #declared = new Map<string, string>();
@@ -117,8 +111,6 @@ export class BoardMesh {
   /** Whether the tunnel had too few peers when its counters were last read. */
   #lacksPeers = false;
   #areSessionsLost = false;
-  /** The boards that were given up since the last check. */
-  #givenUp = new Set<string>();
   readonly #mtuLimits = new Map<string, number>();
   #mtus: ReadonlyMap<string, number> = new Map();
 
@@ -134,10 +126,9 @@ export class BoardMesh {
     this.#publicKey = found.publicKey;
     this.#routes = found.routes;
     this.#rotation = new KeyRotation(ports.tunnel);
-    this.#paths = new PathWatch(options.node, options.keepaliveSeconds);
     const { quietPaths, onAnnotations = () => {} } = options;
     const hurry = () => this.#hurry();
-    this.#keeper = quietPaths && new PathKeeper({ ...quietPaths, clock: ports.clock, onAnnotations, hurry });
+    this.#keeper = new PathKeeper({ ...quietPaths, clock: ports.clock, onAnnotations, hurry });
     const probe = { everyMs: rulesProbeMs, runsBeforeReconcile: true, run: () => this.#probeForDamage() };
     const reconcile = (damage: string | undefined) =>
       this.#reconcile(damage).catch((error: unknown) => {
@@ -183,27 +174,25 @@ export class BoardMesh {
   }
 
   setUnreachable(nodes: ReadonlySet<string>): void {
-    this.#paths.setUnreachable(nodes);
-    this.#keeper?.paths.setUnreachable(nodes);
+    this.#keeper.paths.setUnreachable(nodes);
     this.#hurry();
     this.check();
   }
 
   setConnected(isConnected: boolean): void {
-    this.#keeper?.setConnected(isConnected);
+    this.#keeper.setConnected(isConnected);
     this.#hurry();
   }
 
   hear(from: string, note: PeerNote): void {
-    this.#keeper?.paths.hear(from, note);
+    this.#keeper.paths.hear(from, note);
     this.#hurry();
   }
 
   async greetPeers(): Promise<void> {
     const args = Array.from(this.#peersByKey.values()).flatMap(({ node, publicKey, via, quiet }) => {
-      if (quiet === undefined) return renderKeepalives([publicKey], this.#options.keepaliveSeconds);
       const isDirect = via === undefined || quiet.isVoter;
-      return isDirect ? renderKeepalives([publicKey], this.#keeper?.keepaliveSecondsOf(node) ?? 0) : [];
+      return isDirect ? renderKeepalives(publicKey, this.#keeper.keepaliveSecondsOf(node)) : [];
     });
     if (args.length === 0) return;
     await this.#ports.tunnel.setFromNewAddress(args).catch((error: unknown) => {
@@ -214,7 +203,7 @@ export class BoardMesh {
   async readTraffic(): Promise<readonly NodeTraffic[]> {
     const counters = await this.#ports.tunnel.traffic();
     this.#lacksPeers = counters.length < this.#peersByKey.size;
-    if (this.#keeper?.paths.hasWoken(counters)) this.#hurry();
+    if (this.#keeper.paths.hasWoken(counters)) this.#hurry();
     return counters.flatMap(({ publicKey, ...traffic }) => {
       const peer = this.#peersByKey.get(publicKey);
       if (peer === undefined) return [];
@@ -236,8 +225,7 @@ export class BoardMesh {
 
   /** Resets a board's peer, after it has not answered packets for a long time. */
   giveUp(node: string): void {
-    this.#givenUp.add(node);
-    this.#keeper?.paths.giveUp(node);
+    this.#keeper.paths.giveUp(node);
     this.#loop.wake();
   }
 
@@ -275,13 +263,13 @@ export class BoardMesh {
     await this.#leaveDoorbell().catch((error: unknown) => {
       this.#ports.log.warn("cannot give idle peers their own endpoints back", { cause: messageOf(error) });
     });
-    this.#keeper?.stop();
+    this.#keeper.stop();
   }
 
   /** Nobody answers the doorbell from now on, but a peer's own endpoint may work. */
   async #leaveDoorbell(): Promise<void> {
     const peers = this.#peersByKey;
-    if (!peers.values().some(({ quiet }) => quiet?.shielded === "peer")) return;
+    if (!peers.values().some(({ quiet }) => quiet.shielded === "peer")) return;
     const { tunnel } = this.#ports;
     const args = ((await tunnel.peers()) ?? []).flatMap(({ publicKey, endpoint }) => {
       const declared = peers.get(publicKey)?.endpoint;
@@ -322,12 +310,12 @@ export class BoardMesh {
     const nodes = this.#nodes;
     if (nodes === undefined) return {};
     const { node: self, podCidrFleet: fleetCidr } = this.#options;
-    const lostRelays = this.#keeper?.paths.lostRelays;
+    const lostRelays = this.#keeper.paths.lostRelays;
     const mesh = planMesh({ self, ownPublicKey: this.#publicKey, fleetCidr, nodes, voters: this.#voters, lostRelays });
     this.#logRejections(mesh);
     const podCidr = mesh.ownCidr;
     if (podCidr === undefined) return {};
-    const { tunnel, links, clock } = this.#ports;
+    const { tunnel, links } = this.#ports;
     const isFull = this.#beginCheck(damage);
     if (this.#areSessionsLost && this.#peersByKey.size > 0) {
       this.#areSessionsLost = false;
@@ -337,31 +325,27 @@ export class BoardMesh {
     // Writes the rules first, so that a flushed table is restored even if a link cannot be set up.
     const [ofRules] = await Promise.allSettled([isFull && this.#writeRules(podCidr)]);
     if (isFull) await this.#checkBridge(podCidr, damage);
-    const isLost = (node: string) => this.#paths.isLost(node, clock.monotonicMs());
-    const { keepaliveSeconds } = this.#options;
-    const steer = async (actual: readonly TunnelPeer[]) => this.#keeper?.steer(mesh, actual);
-    const known = { declared: this.#declared, mtuLimits: this.#mtuLimits, isLost, keepaliveSeconds, steer };
+    const steer = (actual: readonly TunnelPeer[]) => this.#keeper.steer(mesh, actual);
+    const known = { declared: this.#declared, mtuLimits: this.#mtuLimits, steer };
     const [ofTunnel] = await Promise.allSettled([
       reconcileTunnel(tunnel, links, { ...known, ...mesh, podCidr, addresses: this.#addresses }),
     ]);
     await links.forwardPackets();
     if (ofRules.status === "rejected") throw ofRules.reason;
-    if (isFull) this.#filterFaults = await this.#openDockerFilter(mesh, nodes);
+    if (isFull) this.#filterFaults = await this.#openDockerFilter(mesh);
     if (this.#filterFaults.length > 0) this.#lightChecksLeft = 0;
     this.#onChecked(podCidr);
     this.#podCidr = podCidr;
     if (ofTunnel.status === "rejected") throw this.#tunnelFailure(mesh, ofTunnel.reason);
-    this.#mtus = ofTunnel.value.mtus;
-    const peers = this.#keeper?.routedPeers(mesh) ?? mesh.peers;
+    this.#mtus = ofTunnel.value;
+    const peers = this.#keeper.routedPeers(mesh);
     this.#peersByKey = new Map(peers.map((peer) => [peer.publicKey, peer]));
     await this.#ports.peerRecord.write(peers);
-    const areAllHeard = await this.#checkPaths(mesh, nodes, ofTunnel.value.peers);
-    await this.#resetSilentPeers(ofTunnel.value.peers);
     const isKeySettled = await this.#rotateKey(nodes);
-    const { faults = [], againMs = checkMs } = (await this.#keeper?.finish(mesh)) ?? {};
+    const { faults, againMs } = await this.#keeper.finish(mesh);
     return {
       faults: [...this.#filterFaults, ...faults],
-      againMs: Math.min(againMs, areAllHeard && isKeySettled ? checkMs : newPeerCheckMs),
+      againMs: Math.min(againMs, isKeySettled ? checkMs : newKeyCheckMs),
     };
   }
 
@@ -410,42 +394,13 @@ export class BoardMesh {
   }
 
   /** Lets pod traffic through Docker's filter. A failure blocks nothing else: on many boards that filter drops nothing. */
-  async #openDockerFilter({ own }: Mesh, nodes: readonly MeshNode[]): Promise<readonly Fault[]> {
-    const relays =
-      (own.isVoter && own.place !== undefined) ||
-      nodes.some(({ metadata }) => readPathReport(metadata.annotations).relayed.length > 0);
+  async #openDockerFilter({ own }: Mesh): Promise<readonly Fault[]> {
     try {
-      await this.#ports.forwardFilter.accept({ relays });
+      await this.#ports.forwardFilter.accept({ relays: own.isVoter });
       return [];
     } catch (error) {
       return refusalFaults([`Docker's packet filter may drop the packets of pods: ${messageOf(error)}`]);
     }
-  }
-
-  /** Publishes changes of the paths to other boards. Returns whether every new peer has answered. */
-  async #checkPaths(mesh: Mesh, nodes: readonly MeshNode[], tunnelPeers: readonly TunnelPeer[]): Promise<boolean> {
-    const nowMs = this.#ports.clock.monotonicMs();
-    const voters = this.#voters.map(({ node }) => node);
-    const reachedVoters = this.#keeper?.reachedVoters(mesh) ?? [];
-    const { report, awaited } = this.#paths.check({ mesh, nodes, voters, reachedVoters, tunnelPeers, nowMs });
-    if (awaited.length > 0) await this.#ports.tunnel.set(renderKeepalives(awaited, this.#options.keepaliveSeconds));
-    if (report !== undefined) this.#options.onAnnotations?.(writePathReport(report));
-    return awaited.length === 0;
-  }
-
-  /** Resets each silent peer once, so that it can return with an earlier clock. `before` are the peers before this check. */
-  async #resetSilentPeers(before: readonly TunnelPeer[]): Promise<void> {
-    const { tunnel, clock } = this.#ports;
-    const givenUp = this.#givenUp;
-    this.#givenUp = new Set();
-    const needsReset = ({ publicKey, handshakeSeconds }: TunnelPeer) => {
-      const { node, quiet } = this.#peersByKey.get(publicKey) ?? {};
-      if (node === undefined || quiet !== undefined || handshakeSeconds === undefined) return false;
-      return givenUp.has(node) || this.#paths.hasSessionEnded(node, clock.monotonicMs());
-    };
-    if (!before.some(needsReset)) return;
-    const args = renderPeerResets(((await tunnel.peers()) ?? []).filter(needsReset));
-    if (args.length > 0) await tunnel.set(args);
   }
 
   /** Runs the next step of a key rotation, if one is due. Returns true if no further step is pending. */

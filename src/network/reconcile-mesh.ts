@@ -34,25 +34,19 @@ export interface TunnelRequest {
   readonly podCidr: string;
   readonly peers: readonly MeshPeer[];
   readonly addresses: readonly InterfaceAddress[];
-  readonly keepaliveSeconds: number | undefined;
   /** The peers' endpoints by public key, from their Nodes at the last check. Updated in place. */
   readonly declared: Map<string, string>;
-  readonly isLost: (node: string) => boolean;
-  /** Decides on the peers whose paths are quiet, given all present ones. */
-  readonly steer: (actual: readonly TunnelPeer[]) => Promise<PeerOrders | undefined>;
+  /** Decides on the changes of the peers, given the present ones. */
+  readonly steer: (actual: readonly TunnelPeer[]) => Promise<PeerOrders>;
   /** MTU limits by node, for paths that drop large packets. */
   readonly mtuLimits: ReadonlyMap<string, number>;
 }
 
-export interface TunnelState {
-  /** The peers before the changes. */
-  readonly peers: readonly TunnelPeer[];
-  /** The routes' MTUs, by node. */
-  readonly mtus: ReadonlyMap<string, number>;
-}
-
-/** Updates the tunnel's peers and routes. Call it after `reconcileBridge`: a route's source must be a local address. */
-export async function reconcileTunnel(tunnel: Tunnel, links: Links, request: TunnelRequest): Promise<TunnelState> {
+/**
+ * Updates the tunnel's peers and routes, and returns the routes' MTUs by node. Call it after `reconcileBridge`: a route's
+ * source must be a local address.
+ */
+export async function reconcileTunnel(tunnel: Tunnel, links: Links, request: TunnelRequest): Promise<ReadonlyMap<string, number>> {
   const { podCidr, peers, addresses, declared, mtuLimits } = request;
   let actualPeers = await tunnel.peers();
   const routes = actualPeers === undefined ? [] : await links.routesVia(tunnelName);
@@ -60,7 +54,7 @@ export async function reconcileTunnel(tunnel: Tunnel, links: Links, request: Tun
   if (actualPeers === undefined || (routes.length === 0 && peers.length > 0)) await tunnel.open();
   if (actualPeers === undefined) declared.clear();
   actualPeers ??= (await tunnel.peers()) ?? [];
-  const peerChanges = renderPeerChanges(actualPeers, peers, { ...request, orders: await request.steer(actualPeers) });
+  const peerChanges = renderPeerChanges(actualPeers, peers, { declared, orders: await request.steer(actualPeers) });
   if (peerChanges.length > 0) await tunnel.set(peerChanges);
   declared.clear();
   for (const { publicKey, endpoint } of peers) if (endpoint !== undefined) declared.set(publicKey, endpoint);
@@ -73,5 +67,5 @@ export async function reconcileTunnel(tunnel: Tunnel, links: Links, request: Tun
   });
   const routeChanges = renderRoutes(routes, sized, podCidr);
   if (routeChanges.length > 0) await links.batch(routeChanges);
-  return { peers: actualPeers, mtus: new Map(sized.map(({ node, mtu }) => [node, mtu])) };
+  return new Map(sized.map(({ node, mtu }) => [node, mtu]));
 }

@@ -1,6 +1,6 @@
 /**
  * Tunnels at three sites behind routers that forget a mapping after 30 s. b4 and b7 stand at s1, b5 and b8 at s2, and b6 at s3.
- * b5 is metered. The voter b1, which is the first relay, and b8 have release 0.8.0 at first.
+ * b5 is metered. The voter b1, which is the first relay, and b8 have release 0.9.0 at first.
  *
  * @module-tag long
  */
@@ -17,7 +17,7 @@ import { removeLab } from "./remove-lab.ts";
 import { eventually } from "./wait-until.ts";
 
 const name = "test-quiet-tunnels";
-const earlier = "b857c232";
+const earlier = "5379f143";
 const voters = ["b1", "b2", "b3"];
 const plainBoards = ["b4", "b5", "b6", "b7", "b8"];
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 900_000 });
@@ -87,10 +87,8 @@ it("boards of the last release reach all others, and their upgrade loses no conn
   };
   const upgrade = async () => {
     await lab.install("b1", ownBuild);
-    await eventually(async () => expect(await annotationOf("b4", "wireguard-relayed")).toBe("b8"));
     await expectPathsOf("b8");
     await lab.install("b8", ownBuild);
-    await eventually(async () => expect(await annotationOf("b4", "wireguard-relayed")).toBe(""));
     await expectPathsOf("b8");
   };
   await Promise.all([talk(), upgrade().finally(() => upgraded.abort())]);

@@ -10,8 +10,6 @@ import {
   nextKeyAnnotation,
   placeAnnotation,
   publicKeyAnnotation,
-  relayedAnnotation,
-  relaysAnnotation,
   rotatedKeyAnnotation,
   serverNamesAnnotation,
 } from "#api/mesh-annotations.ts";
@@ -33,8 +31,6 @@ const reportedAnnotations = [
   nextKeyAnnotation,
   placeAnnotation,
   publicKeyAnnotation,
-  relayedAnnotation,
-  relaysAnnotation,
   rotatedKeyAnnotation,
   serverNamesAnnotation,
   takenPortsAnnotation,

@@ -1,5 +1,6 @@
 /** Provides the objects for slices from informers, and reports which boards each change concerns. */
 
+import { findCondition } from "#api/meta/condition.ts";
 import { configMapResource } from "#api/kinds/config-map.ts";
 import { namespaceResource } from "#api/kinds/namespace.ts";
 import { networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
@@ -21,7 +22,6 @@ import type { SliceHooks } from "../slice-hooks.ts";
 import { Peers } from "./peers.ts";
 import type { SliceSource } from "./plan.ts";
 import { type FleetVoter, isSameForBoard, peerNode } from "./reductions.ts";
-import { describeRelays } from "./relay-voters.ts";
 
 const byNodeName = (pod: Pod): readonly string[] => (pod.spec.nodeName === undefined ? [] : [pod.spec.nodeName]);
 const byReference = (pod: Pod): readonly string[] =>
@@ -70,8 +70,8 @@ export function informerSource(
     touch(podsByReference.get(referenceKey(kind, namespace, name)).flatMap(byNodeName));
   const touchNamespace = (namespace = "") => touch(podsByNamespace.get(namespace).flatMap(byNodeName));
   let peers: Peers | undefined;
-  const configMaps = informers.for(configMapResource);
-  const relayVoters = () => describeRelays(voters(), nodes.cache, configMaps.cache);
+  const isOffline = (node: string) => findCondition(nodes.cache.get(node)?.status.conditions, "Ready")?.status === "Unknown";
+  const relayVoters = () => voters().map((voter) => ({ ...voter, isOffline: isOffline(voter.node) }));
   let knownVoters: readonly FleetVoter[] = [];
   const touchIfVotersDiffer = () => {
     const before = knownVoters;
@@ -79,7 +79,6 @@ export function informerSource(
     if (!sameJson(before, knownVoters)) touchAll();
   };
   nodes.onChange(touchIfVotersDiffer);
-  configMaps.onChange(touchIfVotersDiffer);
 
   pods.onChange((change) => {
     // Skips updates that change nothing for the board, such as its own status reports.

@@ -1,8 +1,8 @@
 /** Reduces objects to the fields that boards need. Their versions change only when these fields do. */
 
+import { abilitiesOfVoter } from "#previous-release/contract/announced-abilities.ts";
 import { lanAnnotation, siteLabel } from "#api/board-labels.ts";
 import { placeLengthMax } from "#api/board-place.ts";
-import { lacksFeature } from "#api/declared-features.ts";
 import type { Namespace } from "#api/kinds/namespace.ts";
 import type { NetworkPolicy } from "#api/kinds/networking/network-policy.ts";
 import type { Node } from "#api/kinds/node.ts";
@@ -13,8 +13,6 @@ import {
   nextKeyAnnotation,
   placeAnnotation,
   publicKeyAnnotation,
-  relayedAnnotation,
-  relaysAnnotation,
   serverNamesAnnotation,
 } from "#api/mesh-annotations.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
@@ -27,8 +25,6 @@ const meshAnnotations = [
   publicKeyAnnotation,
   nextKeyAnnotation,
   endpointAnnotation,
-  relaysAnnotation,
-  relayedAnnotation,
   lanAnnotation,
   serverNamesAnnotation,
 ] as const;
@@ -42,8 +38,6 @@ export interface FleetVoter {
   readonly role?: "voter" | "learner";
   /** Whether the voter has the new CA after a key rotation, and serves pods at its WireGuard address. */
   readonly isRekeyed?: boolean;
-  /** Whether the voter passes on the boards' notes about their tunnels. It is set for all voters or for none. */
-  readonly passesNotes?: boolean;
   /** Whether the leader has lost the voter's board, so that other relays come first. */
   readonly isOffline?: boolean;
 }
@@ -82,9 +76,8 @@ export function peerNode(node: Node): SliceObject {
       const value = node.metadata.annotations?.[name];
       if (value !== undefined) annotations[name] = value;
     }
-    // A board that has gone back to an earlier release cannot remove its place.
     const place = node.metadata.annotations?.[placeAnnotation];
-    if (place !== undefined && place.length <= placeLengthMax && !lacksFeature(node, "QuietTunnels"))
+    if (place !== undefined && place.length <= placeLengthMax)
       annotations[placeAnnotation] = place;
     const addresses = node.status.addresses?.filter(({ type }) => type === "InternalIP") ?? [];
     const { podCIDR } = node.spec;
@@ -134,11 +127,11 @@ export function namespaceForBoard(namespace: Namespace): SliceObject {
 export function fleetObject(voters: readonly FleetVoter[], former?: FormerVoters): SliceObject {
   const { ids = [], dismissed = [] } = former ?? {};
   const sorted = voters
-    .map(({ node, address, isRekeyed, passesNotes, isOffline }) => ({
+    .map(({ node, address, isRekeyed, isOffline }) => ({
       node,
       address,
       ...(isRekeyed && { isRekeyed }),
-      ...(passesNotes && { passesNotes }),
+      ...abilitiesOfVoter,
       ...(isOffline && { isOffline }),
     }))
     .sort((a, b) => (a.node < b.node ? -1 : 1));

@@ -38,7 +38,6 @@ export function boardOfNode({ metadata, spec, status }: Node): FleetBoard {
     ...(degradedReport !== undefined && { degradedReport }),
     ...(address !== undefined && /^[\d.]+$/.test(address) && { address }),
     wireguardPort: /:(\d+)$/.exec(endpoint)?.[1] ?? `${defaultPorts.wireguard}`,
-    isRelayed: Boolean(metadata.annotations?.["bramble.io/wireguard-relays"]),
     lanMark: [placeReport.read({ metadata }).value?.router, metadata.labels?.[siteLabel]].join(" "),
   };
 }

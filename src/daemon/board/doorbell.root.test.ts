@@ -50,7 +50,7 @@ async function startVoter(onCheck: () => Promise<void> = async () => {}) {
   });
   ending.push(() => network.tearDown());
   network.setConnected(true);
-  network.update([node(1, network.publicKey), node(2, `${"B".repeat(42)}A=`)], [{ node: "b1", passesNotes: true }]);
+  network.update([node(1, network.publicKey), node(2, `${"B".repeat(42)}A=`)], [{ node: "b1" }]);
   const readEndpoints = () => board.run(["wg", "show", "bramble-wg", "endpoints"]);
   await eventually(async () => expect(await readEndpoints()).toContain("127.66.0.4:"));
   return { board, network, readEndpoints };

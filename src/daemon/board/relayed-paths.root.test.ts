@@ -3,6 +3,7 @@
  * Nodes are shared by this test instead of a fleet.
  */
 
+import { type Lan, placeReport } from "#api/board-place.ts";
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
@@ -43,8 +44,9 @@ class TestFleet {
   /** The first process of each board's pod, which answers connections with the address that it sees. */
   readonly pods: number[] = [];
 
-  async add(board: BareBoard, address: string): Promise<BoardNetwork> {
+  async add(board: BareBoard, address: string, lan: Lan): Promise<BoardNetwork> {
     const index = this.#nodes.length;
+    const context = bareBoardContext(board, systemClock);
     const network = await startNetwork({
       node: `b${index + 1}`,
       podCidrFleet: "10.42.0.0/16",
@@ -52,17 +54,25 @@ class TestFleet {
       dataDir: board.directory,
       listenPort: 51820,
       keptPorts: [],
-      ...bareBoardContext(board, systemClock),
+      ...context,
+      quietPaths: {
+        ...context.quietPaths,
+        readLan: async () => lan,
+        sendNote: (note, to) => {
+          for (const node of to) this.#networks[Number(node.slice(1)) - 1]?.hear(`b${index + 1}`, note);
+        },
+      },
       run: board.run,
       ownNet: board.ownNet,
       onAnnotations: (annotations) => this.annotate(index, annotations),
     });
     ending.push(() => network.tearDown());
     this.#networks.push(network);
+    network.setConnected(true);
     this.#nodes.push({
       metadata: {
         name: `b${index + 1}`,
-        annotations: { [publicKeyAnnotation]: network.publicKey, [endpointAnnotation]: `${address}:51820` },
+        annotations: { [publicKeyAnnotation]: network.publicKey, [endpointAnnotation]: `${address}:51820`, ...placeReport.entry(lan) },
       },
       spec: { podCIDR: `10.42.${index + 1}.0/24` },
     });
@@ -122,7 +132,8 @@ it("boards behind different routers reach each other through a voter, and all ot
     await eventually(async () => expect(await networkState(board.run)).not.toContain("tentative"), 20_000);
     statesBefore.push(await networkState(board.run));
     boards.push(board);
-    networks.push(await fleet.add(board, address));
+    const lan = home === undefined ? { lan: "10.99.0.0/24" } : { lan: "192.168.1.0/24", router: `${index}` };
+    networks.push(await fleet.add(board, address, lan));
   }
   // `nc` itself would wait for ever if the path ends after it has connected.
   const connect = ["timeout", "8", "busybox", "nc", "-w", "3"] as const;

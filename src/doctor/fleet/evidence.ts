@@ -14,8 +14,6 @@ export interface FleetBoard {
   /** The board's IPv4 address on its LAN. */
   readonly address?: string;
   readonly wireguardPort: string;
-  /** Whether the board lacks a direct path to some boards. A similar address then does not imply the same LAN. */
-  readonly isRelayed: boolean;
   /** Differs between LANs that have the same addresses: it names the LAN's router and the board's site. */
   readonly lanMark?: string;
 }

@@ -18,7 +18,6 @@ function boardsOf(size: number, b2: Partial<FleetBoard> = {}): FleetBoard[] {
     marks: [],
     address: `10.0.${index >> 7}.${index & 127}`,
     wireguardPort: "51820",
-    isRelayed: false,
     ...(index === 1 && b2),
   }));
 }
@@ -139,7 +138,7 @@ describe("the plan for a fleet", () => {
     expect(new Set(boards.map(({ name }) => transfers.get(name)?.length))).toEqual(new Set([7]));
   });
 
-  it.each([{ address: "192.168.7.2" }, { isRelayed: true }, { lanMark: "other" }])(
+  it.each([{ address: "192.168.7.2" }, { lanMark: "other" }])(
     "tries no NodePort across sites: %o",
     (b2) => {
       const attempts = planAttempts(boardsOf(2, b2), ["b1"]).filter((attempt) => attempt.check === "nodePort");

@@ -17,10 +17,10 @@ export function judgeRelays(
   { silentVoters, hasSilentCaller }: QuietFindings,
   isMetered: boolean,
 ): Fault | undefined {
-  const voters = peers.filter(({ quiet }) => quiet?.isVoter);
+  const voters = peers.filter(({ quiet }) => quiet.isVoter);
   if (voters.length === 0) return hasSilentCaller ? noRelay : undefined;
   const areAllSilent = silentVoters.length === voters.length;
-  const isStranded = ({ quiet }: MeshPeer) => quiet?.isDirect === false && (areAllSilent || !quiet.hasRelay);
+  const isStranded = ({ quiet }: MeshPeer) => !quiet.isDirect && (areAllSilent || !quiet.hasRelay);
   if (silentVoters.length === 0 || !peers.some(isStranded)) return undefined;
   const names = silentVoters.join(", ");
   const ports = new Set(voters.flatMap(({ endpoint }) => endpoint?.split(":")[1] ?? []));

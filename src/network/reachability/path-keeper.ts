@@ -34,14 +34,13 @@ export class PathKeeper {
     this.paths.setConnected(isConnected, this.#options.clock.monotonicMs());
   }
 
-  /** Decides on the changes of the quiet peers, given the tunnel's present ones. */
-  async steer({ peers, own }: Mesh, tunnelPeers: readonly TunnelPeer[]): Promise<PeerOrders | undefined> {
+  /** Decides on the changes of the peers, given the tunnel's present ones. */
+  async steer({ peers, own }: Mesh, tunnelPeers: readonly TunnelPeer[]): Promise<PeerOrders> {
     const { clock, doorbell, readLan, sendNote, onAnnotations, hurry } = this.#options;
-    this.#findings = undefined;
-    if (own.place === undefined) return undefined;
     const lan = await readLan();
     const nowMs = clock.monotonicMs();
-    const findings = this.paths.check({ peers, tunnelPeers, published: own.place, lan, isVoter: own.isVoter, nowMs });
+    const published = own.place ?? lan;
+    const findings = this.paths.check({ peers, tunnelPeers, published, lan, isVoter: own.isVoter, nowMs });
     this.#findings = findings;
     for (const [note, to] of findings.notes) sendNote(note, to);
     onAnnotations(placeReport.entry(findings.place));
@@ -67,20 +66,13 @@ export class PathKeeper {
     return { faults, againMs: used.length > 0 ? 0 : againMs };
   }
 
-  /** The voters on quiet paths that can relay for this board. */
-  reachedVoters({ peers }: Mesh): readonly string[] {
-    const silent = this.#findings?.silentVoters ?? [];
-    const works = peers.filter(({ quiet }) => quiet?.isVoter && quiet.isDirect && !quiet.isOffline);
-    return works.flatMap(({ node }) => (silent.includes(node) ? [] : node));
-  }
-
   routedPeers({ peers }: Mesh): readonly MeshPeer[] {
-    return withOrders(peers, this.#findings?.orders);
+    return withOrders(peers, this.#findings?.orders ?? new Map());
   }
 
-  /** The present keep-alive of a quiet peer. */
-  keepaliveSecondsOf(node: string): number | undefined {
-    return this.#findings?.orders.get(node)?.keepaliveSeconds;
+  /** The present keep-alive of a peer; zero for none. */
+  keepaliveSecondsOf(node: string): number {
+    return this.#findings?.orders.get(node)?.keepaliveSeconds ?? 0;
   }
 
   stop(): void {

@@ -273,7 +273,7 @@ it.each([
   const check = (seconds: number, next: Partial<TunnelPeer>) => {
     const tunnelPeers = [former, { ...former, publicKey: nextKey, allowedIps: [], ...next }];
     const { orders } = paths.check({ peers, tunnelPeers, published: lan, lan, isVoter: false, nowMs: seconds * 1_000 });
-    const memory = { declared: new Map(), isLost: () => false, orders: { byNode: orders, doorbell: undefined } };
+    const memory = { declared: new Map(), orders: { byNode: orders, doorbell: undefined } };
     return renderPeerChanges(tunnelPeers, peers, memory).join(" ");
   };
   check(0, { handshakeSeconds: undefined });

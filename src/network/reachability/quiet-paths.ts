@@ -207,11 +207,10 @@ export class QuietPaths {
     const byKey = new Map(tunnelPeers.map((peer) => [peer.publicKey, peer]));
     const [known, allEvents] = [this.#contacts, this.#events];
     [this.#contacts, this.#events] = [new Map(), new Map()];
-    return peers.flatMap((declared) => {
+    return peers.map((declared) => {
       const before = known.get(declared.node);
       const peer = withCurrentKey(declared, byKey, before?.publicKey);
       const { node, publicKey, endpoint, quiet: path } = peer;
-      if (path === undefined) return [];
       const held = byKey.get(publicKey);
       const contact = before?.contact ?? new PeerContact(held, nowMs);
       const identity = `${publicKey} ${endpoint} ${path.isVoter}`;

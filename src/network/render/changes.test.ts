@@ -4,16 +4,19 @@ import type { TunnelPeer } from "../ports.ts";
 import { renderBridge, renderRoutes, renderServiceRoute } from "./links.ts";
 import type { MeshPeer } from "./mesh.ts";
 import { pathMtu } from "./path-mtu.ts";
-import { renderPeerChanges } from "./peer-changes.ts";
+import type { QuietPath } from "./paths.ts";
+import { type PeerOrder, renderPeerChanges } from "./peer-changes.ts";
 import { planPodLink, podLinkName } from "./pod-link.ts";
 import { type Routes, readRoutes, renderRuleTable } from "./rule-table.ts";
 import { attachedNetworks } from "./segment-sizes.ts";
 
+const quiet: QuietPath = { isVoter: true, isOffline: false, newLan: undefined, shielded: undefined, hasRelay: false, isDirect: true, isNeighbour: true, isSeen: false };
 const peer = (n: number, change: Partial<MeshPeer> = {}): MeshPeer => ({
   node: `b${n}`,
   publicKey: `key${n}`,
   endpoint: `10.99.0.${n}:51820`,
   podCidr: `10.42.${n}.0/24`,
+  quiet,
   ...change,
 });
 const held = (n: number, change: Partial<TunnelPeer> = {}): TunnelPeer => ({
@@ -29,8 +32,11 @@ const held = (n: number, change: Partial<TunnelPeer> = {}): TunnelPeer => ({
 const declared = new Map([["key2", "10.99.0.2:51820"]]);
 
 describe("peers", () => {
-  const changes = (actual: TunnelPeer[], desired: MeshPeer[]) =>
-    renderPeerChanges(actual, desired, { declared, isLost: (node) => node === "b9" }).join(" ");
+  const keepAlive = ({ node, publicKey }: MeshPeer): [string, PeerOrder] => [node, { publicKey, keepaliveSeconds: 25, resets: false, greets: false, ringsDoorbell: false, bypassesRelay: false, isLost: node === "b9" }];
+  const changes = (actual: TunnelPeer[], desired: MeshPeer[]) => {
+    const orders = { byNode: new Map(desired.map(keepAlive)), doorbell: undefined };
+    return renderPeerChanges(actual, desired, { declared, orders }).join(" ");
+  };
 
   it("are added with endpoint, prefix and keepalive", () => {
     expect(changes([], [peer(2), peer(3, { endpoint: undefined })])).toBe(
@@ -54,14 +60,9 @@ describe("peers", () => {
     }
   });
 
-  it("are asked for seldom while they are relayed and silent, and at once when they are heard", () => {
-    const relay = peer(2);
-    const silent = peer(9, { via: "b2" });
-    const heard = peer(3, { via: "b2" });
-    const relaying = held(2, { allowedIps: ["10.42.2.0/24", "10.42.3.0/24", "10.42.9.0/24"] });
-    const behind = [held(9, { allowedIps: [] }), held(3, { allowedIps: [], keepaliveSeconds: 3600 })];
-    expect(changes([relaying, ...behind], [relay, silent, heard])).toBe(
-      "peer key9 persistent-keepalive 3600 peer key3 persistent-keepalive 0 peer key3 persistent-keepalive 25",
+  it("get a shorter keep-alive without waiting for the longer one", () => {
+    expect(changes([held(3, { keepaliveSeconds: 300 })], [peer(3)])).toBe(
+      "peer key3 persistent-keepalive 0 peer key3 persistent-keepalive 25",
     );
   });
 

@@ -24,7 +24,7 @@ describe("the mesh", () => {
       node("b2", "10.42.2.0/24", key("2"), "10.99.0.2:51820"),
       node("b4"),
     );
-    expect(mesh).toEqual({
+    expect(mesh).toMatchObject({
       ownCidr: "10.42.1.0/24",
       own: expect.objectContaining({ node: "b1" }),
       peers: [

@@ -1,10 +1,9 @@
 /** Decides from the fleet's Nodes which WireGuard peers the board has, and why a Node is rejected. */
 import { siteLabel } from "#api/board-labels.ts";
-import { type Lan, type Place, placeReport } from "#api/board-place.ts";
+import { placeReport } from "#api/board-place.ts";
 import { endpointAnnotation, nextKeyAnnotation, placeAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
 import { contains, overlaps, type Prefix, parseAddress, parsePrefix } from "#lib/ipv4.ts";
 import { type Path, type PathEnd, planPath } from "./paths.ts";
-import { pathAnnotations, type ReportingBoard, readPathReport } from "./relays.ts";
 
 /** On Nodes, by `bramble mesh rotate-key`: with each new value, the board replaces its key. */
 export const rotationAnnotation = "bramble.io/rotate-wireguard-key";
@@ -22,8 +21,6 @@ export interface MeshNode {
 
 export interface MeshVoter {
   readonly node: string;
-  /** Whether it passes on notes between boards. Unless all voters do, every tunnel is kept alive. */
-  readonly passesNotes?: boolean | undefined;
   /** Whether the fleet has lost its board. */
   readonly isOffline?: boolean | undefined;
 }
@@ -41,13 +38,12 @@ export function meshFingerprint(nodes: readonly MeshNode[]): string {
       annotations?.[endpointAnnotation],
       annotations?.[placeAnnotation],
       labels?.[siteLabel],
-      ...pathAnnotations.map((name) => annotations?.[name]),
     ]),
   );
   return facts.sort().join("\n");
 }
 
-export interface MeshPeer extends Path {
+interface DeclaredPeer {
   readonly node: string;
   readonly publicKey: string;
   /** The key that the board will use soon. */
@@ -56,6 +52,8 @@ export interface MeshPeer extends Path {
   readonly endpoint: string | undefined;
   readonly podCidr: string;
 }
+
+export interface MeshPeer extends DeclaredPeer, Path {}
 
 export interface Mesh {
   /** The board's own pod prefix; undefined until the leader has assigned one. */
@@ -91,7 +89,7 @@ export function planMesh(request: MeshRequest): Mesh {
   const claims = new Map<string, Prefix>();
   if (typeof ownPrefix === "object") claims.set(self, ownPrefix);
   const keys = new Map([[ownPublicKey, self]]);
-  const peers: MeshPeer[] = [];
+  const peers: DeclaredPeer[] = [];
   for (const node of nodes.filter((each) => each !== own).sort(compareByAge)) {
     const candidate = parsePeerCandidate(node, fleetCidr);
     if (candidate === undefined) continue;
@@ -105,7 +103,7 @@ export function planMesh(request: MeshRequest): Mesh {
     keys.set(candidate.peer.publicKey, name);
     peers.push(candidate.peer);
   }
-  const withFreeNextKey = (peer: MeshPeer): MeshPeer => {
+  const withFreeNextKey = (peer: DeclaredPeer): DeclaredPeer => {
     const { nextKey, ...rest } = peer;
     if (nextKey === undefined || !keys.has(nextKey)) return peer;
     return rest;
@@ -117,31 +115,17 @@ export function planMesh(request: MeshRequest): Mesh {
   };
 }
 
-/** The board's report about its paths, as its Node shows it. */
-export function reportingBoardOf(node: string, nodes: readonly MeshNode[]): ReportingBoard {
-  return { node, ...readPathReport(nodes.find(({ metadata }) => metadata.name === node)?.metadata.annotations) };
-}
-
-/** The place of a board whose Node has none yet. It keeps what the board has found out while all tunnels were kept alive. */
-export function findFirstPlace(lan: Lan, own: ReportingBoard, voters: readonly MeshVoter[]): Place {
-  const isMissed = (voter: string) => own.relays.length > 0 && voter !== own.node && !own.relays.includes(voter);
-  const missedVoters = voters.map(({ node }) => node).filter(isMissed);
-  return missedVoters.length === 0 ? lan : { ...lan, missedVoters };
-}
-
 function withPaths(
-  peers: readonly MeshPeer[],
+  peers: readonly DeclaredPeer[],
   { self, nodes, voters = [], lostRelays = [] }: MeshRequest,
 ): Pick<Mesh, "own" | "peers"> {
   const byName = new Map(nodes.map((node) => [node.metadata.name, node]));
-  const isQuiet = voters.length > 0 && voters.every(({ passesNotes }) => passesNotes);
   const readEnd = (node: string): PathEnd => {
     const { metadata } = byName.get(node) ?? { metadata: undefined };
     const voter = voters.find((each) => each.node === node);
     return {
       node,
-      ...readPathReport(metadata?.annotations),
-      place: isQuiet && metadata !== undefined ? placeReport.read({ metadata }).value : undefined,
+      place: metadata && placeReport.read({ metadata }).value,
       endpoint: metadata?.annotations?.[endpointAnnotation],
       site: metadata?.labels?.[siteLabel] || undefined,
       isVoter: voter !== undefined,
@@ -151,13 +135,8 @@ function withPaths(
   };
   const own = readEnd(self);
   const ends = peers.map((peer) => ({ peer, end: readEnd(peer.node) }));
-  const names = new Set(peers.map(({ node }) => node));
   const relays = [own, ...ends.map(({ end }) => end)].filter(({ isVoter }) => isVoter).sort(compareByName);
-  const planned = ends.map(({ peer, end }) => {
-    const path = planPath(own, end, relays);
-    return path.via === undefined || names.has(path.via) ? { ...peer, ...path } : peer;
-  });
-  return { own, peers: planned };
+  return { own, peers: ends.map(({ peer, end }) => ({ ...peer, ...planPath(own, end, relays) })) };
 }
 
 function compareByName(one: { readonly node: string }, other: { readonly node: string }): number {
@@ -165,7 +144,7 @@ function compareByName(one: { readonly node: string }, other: { readonly node: s
 }
 
 interface Candidate {
-  readonly peer: MeshPeer;
+  readonly peer: DeclaredPeer;
   readonly prefix: Prefix;
 }
 

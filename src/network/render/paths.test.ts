@@ -5,7 +5,6 @@ import { siteLabel } from "#api/board-labels.ts";
 import { type Place, placeReport } from "#api/board-place.ts";
 import { endpointAnnotation, placeAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
 import { type MeshNode, type MeshVoter, planMesh } from "./mesh.ts";
-import { writePathReport } from "./relays.ts";
 
 const key = (index: number) => `${String(index).padStart(42, "A")}A=`;
 
@@ -24,7 +23,7 @@ function findPeer(from: number, to: number, nodes: readonly MeshNode[], voters: 
 }
 
 const behind = (router: string) => placeReport.entry({ lan: "192.168.1.0/24", router });
-const newVoter = [{ node: "b0", passesNotes: true }];
+const oneVoter = [{ node: "b0" }];
 
 it("both boards choose the same relay, and agree which of them must be called", async () => {
   const names = fc.subarray(["b0", "b1", "b2", "b3", "b4"]);
@@ -43,17 +42,12 @@ it("both boards choose the same relay, and agree which of them must be called", 
   const board = fc.record({
     place: fc.option(place),
     site: fc.constantFrom(undefined, "x", "y"),
-    relays: names,
-    relayed: names,
   });
   const boards = fc.array(board, { minLength: 5, maxLength: 5 });
   await fc.assert(
     fc.property(boards, fc.array(fc.boolean(), { minLength: 1, maxLength: 3 }), (all, offline) => {
-      const nodes = all.map(({ place, site, relays, relayed }, index) => {
-        const report = writePathReport({ relays: relays.filter((name) => name !== `b${index}`), relayed });
-        return node(index, { ...report, ...(place && placeReport.entry(place)) }, site);
-      });
-      const voters = offline.map((isOffline, index) => ({ node: `b${index}`, passesNotes: true, isOffline }));
+      const nodes = all.map(({ place, site }, index) => node(index, place ? placeReport.entry(place) : {}, site));
+      const voters = offline.map((isOffline, index) => ({ node: `b${index}`, isOffline }));
       for (const [one, other] of [
         [0, 1],
         [0, 4],
@@ -62,15 +56,15 @@ it("both boards choose the same relay, and agree which of them must be called", 
       ] as const) {
         const [there, back] = [findPeer(one, other, nodes, voters), findPeer(other, one, nodes, voters)];
         expect(there?.via).toBe(back?.via);
-        expect(there?.quiet?.isDirect).toBe(back?.quiet?.isDirect);
-        expect(there?.quiet?.shielded === "self").toBe(back?.quiet?.shielded === "peer");
+        expect(there?.quiet.isDirect).toBe(back?.quiet.isDirect);
+        expect(there?.quiet.shielded === "self").toBe(back?.quiet.shielded === "peer");
       }
     }),
   );
 });
 
 it("routers tell two sites with the same addresses apart, and so do labels", () => {
-  const relayOf = (...pair: MeshNode[]) => findPeer(1, 2, [node(0, behind("home")), ...pair], newVoter)?.via;
+  const relayOf = (...pair: MeshNode[]) => findPeer(1, 2, [node(0, behind("home")), ...pair], oneVoter)?.via;
   expect(relayOf(node(1, behind("a")), node(2, behind("a")))).toBeUndefined();
   expect(relayOf(node(1, behind("a")), node(2, behind("b")))).toBe("b0");
   expect(relayOf(node(1, behind("a"), "barn"), node(2, behind("a"), "mill"))).toBe("b0");
@@ -78,15 +72,15 @@ it("routers tell two sites with the same addresses apart, and so do labels", () 
 
 it("labels tell two sites apart also if the voter stands at one of them", () => {
   const nodes = [node(0, behind("a"), "barn"), node(1, behind("a"), "barn"), node(2, behind("a"), "mill")];
-  expect(findPeer(1, 2, nodes, newVoter)?.via).toBe("b0");
-  expect(findPeer(0, 2, nodes, newVoter)?.quiet?.shielded).toBe("peer");
+  expect(findPeer(1, 2, nodes, oneVoter)?.via).toBe("b0");
+  expect(findPeer(0, 2, nodes, oneVoter)?.quiet.shielded).toBe("peer");
 });
 
 it.each([
-  ["the peer has no place", {}, newVoter],
-  ["its place is damaged", { [placeAnnotation]: "{" }, newVoter],
-  ["a voter has an earlier release", behind("b"), [{ node: "b0" }]],
-])("a tunnel is kept alive if %s", (_, annotations, voters) => {
-  const peer = findPeer(1, 2, [node(0, behind("home")), node(1, behind("a")), node(2, annotations)], voters);
-  expect(peer).toEqual({ node: "b2", publicKey: key(2), endpoint: "192.168.1.4:51820", podCidr: "10.42.2.0/24" });
+  ["has no place", {}],
+  ["has a damaged place", { [placeAnnotation]: "{" }],
+])("both boards try the direct path if one %s", (_, annotations) => {
+  const nodes = [node(0, behind("home")), node(1, behind("a")), node(2, annotations)];
+  for (const peer of [findPeer(1, 2, nodes, oneVoter), findPeer(2, 1, nodes, oneVoter)])
+    expect(peer?.quiet).toMatchObject({ isDirect: true, shielded: undefined });
 });

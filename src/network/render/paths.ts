@@ -3,10 +3,10 @@
  * because WireGuard accepts a board's packets from one peer only.
  */
 import { isSameLan, lists, nameLan, type Place } from "#api/board-place.ts";
-import { type ReportingBoard, relayBetween } from "./relays.ts";
 
-export interface PathEnd extends ReportingBoard {
-  /** Undefined if the board or a voter has a release whose tunnels are all kept alive. */
+export interface PathEnd {
+  readonly node: string;
+  /** Undefined if its Node has none that can be read. The direct path is tried then. */
   readonly place: Place | undefined;
   readonly endpoint: string | undefined;
   /** The value of its site label. */
@@ -39,16 +39,11 @@ export interface QuietPath {
 export interface Path {
   /** The voter that forwards the packets; absent if they go directly. */
   readonly via?: string;
-  /** Absent if the path is always kept alive. */
-  readonly quiet?: QuietPath;
+  readonly quiet: QuietPath;
 }
 
 /** `voters` are those in the mesh, sorted by name. */
 export function planPath(self: PathEnd, peer: PathEnd, voters: readonly PathEnd[]): Path {
-  if (self.place === undefined || peer.place === undefined) {
-    const via = relayBetween(self, peer);
-    return via === undefined ? {} : { via };
-  }
   const relays = voters.filter(
     (voter) => voter !== self && voter !== peer && reachesVoter(self, voter) && reachesVoter(peer, voter),
   );
@@ -64,7 +59,7 @@ export function planPath(self: PathEnd, peer: PathEnd, voters: readonly PathEnd[
   const quiet: QuietPath = {
     isVoter: peer.isVoter,
     isOffline: peer.isOffline,
-    newLan: canCall ? undefined : nameLan(peer.place, peer.site),
+    newLan: canCall || peer.place === undefined ? undefined : nameLan(peer.place, peer.site),
     shielded: isDirect && canCall !== canBeCalled ? oneWay : undefined,
     hasRelay: relay !== undefined,
     isDirect,
@@ -84,15 +79,14 @@ function rankRelay({ isSilent, isOffline, place }: PathEnd): number {
 
 /** Every board tries its paths to the voters, so these are known. */
 function reachesVoter(one: PathEnd, other: PathEnd): boolean {
-  if (one.place === undefined || other.place === undefined) return relayBetween(one, other) === undefined;
   const misses = (board: PathEnd, voter: PathEnd) => voter.isVoter && lists(board.place, "missedVoters", voter.node);
   return !misses(one, other) && !misses(other, one);
 }
 
 /** Whether a packet arrives at `to` after any time of silence. */
 function canSendFirst(from: PathEnd, to: PathEnd, voters: readonly PathEnd[]): boolean {
-  if (to.isVoter || areNeighbours(from, to)) return true;
-  if (to.place !== undefined && lists(from.place, "reachedLans", nameLan(to.place, to.site))) return true;
+  if (to.isVoter || from.place === undefined || to.place === undefined || areNeighbours(from, to)) return true;
+  if (lists(from.place, "reachedLans", nameLan(to.place, to.site))) return true;
   return voters.some((voter) => isInNetworkOf(from, voter) && isInNetworkOf(to, voter));
 }
 

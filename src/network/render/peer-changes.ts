@@ -1,13 +1,12 @@
 /** Computes the arguments of one `wg set` from the tunnel's current peers and the desired ones. */
+import { assert } from "#lib/assert.ts";
 import { doorbellAddress, type TunnelPeer } from "../ports.ts";
 import type { MeshPeer } from "./mesh.ts";
 
 /** The keep-alive interval. The packets keep NAT mappings open, and let a board that comes back online reconnect first. */
 export const defaultKeepaliveSeconds = 25;
-/** The keep-alive interval for a silent relayed peer. It is long: each packet causes 90 s of failed handshakes. */
-const relayedKeepaliveSeconds = 3600;
 
-/** What to do with a peer whose path is silent while it is not used. */
+/** What to do with a peer. */
 export interface PeerOrder {
   /** The key that the peer uses, which may be its next one. */
   readonly publicKey: string;
@@ -34,11 +33,11 @@ export interface PeerOrders {
 /** The peers with the keys and paths that their packets really use. */
 export function withOrders(
   peers: readonly MeshPeer[],
-  orders: PeerOrders["byNode"] | undefined,
+  orders: PeerOrders["byNode"],
   held: ReadonlyMap<string, TunnelPeer> = new Map(),
 ): readonly MeshPeer[] {
   return peers.map((peer) => {
-    const order = orders?.get(peer.node);
+    const order = orders.get(peer.node);
     const keyed = withCurrentKey(peer, held, order?.publicKey);
     const { via: _, ...direct } = keyed;
     return order?.bypassesRelay ? direct : keyed;
@@ -52,11 +51,7 @@ export function isDoorbell(endpoint: string | undefined): boolean {
 export interface PeerMemory {
   /** The endpoint that each key's Node declared at the last change. */
   readonly declared: ReadonlyMap<string, string>;
-  /** Whether nothing has come from the board for a while. */
-  readonly isLost: (node: string) => boolean;
-  /** The keep-alive of peers without an order. */
-  readonly keepaliveSeconds?: number | undefined;
-  readonly orders?: PeerOrders | undefined;
+  readonly orders: PeerOrders;
 }
 
 /**
@@ -71,7 +66,7 @@ export function renderPeerChanges(
   memory: PeerMemory,
 ): string[] {
   const held = new Map(actual.map((peer) => [peer.publicKey, peer]));
-  const desired = withOrders(nodes, memory.orders?.byNode, held);
+  const desired = withOrders(nodes, memory.orders.byNode, held);
   const wanted = new Set(desired.flatMap(({ publicKey, nextKey = "" }) => [publicKey, nextKey]));
   // A relayed peer may have no prefix. It stays a peer, so that its handshakes show when the direct path works.
   const routed = Map.groupBy(desired, ({ node, via }) => via ?? node);
@@ -95,11 +90,12 @@ function renderPeer(
   memory: PeerMemory,
 ): string[] {
   const { publicKey } = peer;
-  const order = memory.orders?.byNode.get(peer.node) ?? keptAliveOrder(peer, memory);
+  const order = memory.orders.byNode.get(peer.node);
+  assert(order !== undefined, "every peer has an order");
   const removal = order.resets && before !== undefined ? ["peer", publicKey, "remove"] : [];
   const current = order.resets ? undefined : before;
   const change: string[] = [];
-  const endpoint = order.ringsDoorbell ? memory.orders?.doorbell : chooseEndpoint(peer, before, order, memory);
+  const endpoint = order.ringsDoorbell ? memory.orders.doorbell : chooseEndpoint(peer, before, order, memory);
   if (endpoint !== undefined && endpoint !== current?.endpoint) change.push("endpoint", endpoint);
   const isSame = current !== undefined && current.allowedIps.toSorted().join() === prefixes.toSorted().join();
   if (!isSame) change.push("allowed-ips", prefixes.join());
@@ -107,23 +103,8 @@ function renderPeer(
   // Switches the keep-alive off first. Otherwise WireGuard would wait for the old, longer interval to end.
   if (!order.greets && former > wanted && wanted > 0) change.push("persistent-keepalive", "0", "peer", publicKey);
   if (!order.greets && former !== wanted) change.push("persistent-keepalive", String(wanted));
-  const greeting = order.greets ? renderKeepalives([publicKey], wanted) : [];
+  const greeting = order.greets ? renderKeepalives(publicKey, wanted) : [];
   return [...removal, ...(change.length === 0 ? [] : ["peer", publicKey, ...change]), ...greeting];
-}
-
-function keptAliveOrder({ node, publicKey, via }: MeshPeer, memory: PeerMemory): PeerOrder {
-  const { keepaliveSeconds: usual = defaultKeepaliveSeconds } = memory;
-  const isLost = memory.isLost(node);
-  const keepaliveSeconds = via !== undefined && isLost ? Math.max(usual, relayedKeepaliveSeconds) : usual;
-  return {
-    publicKey,
-    keepaliveSeconds,
-    resets: false,
-    greets: false,
-    ringsDoorbell: false,
-    bypassesRelay: false,
-    isLost,
-  };
 }
 
 function chooseEndpoint(
@@ -153,24 +134,10 @@ export function withCurrentKey(
 }
 
 /**
- * Returns `wg set` arguments that switch the keep-alive off and on, which sends each peer an empty packet. The peers
- * learn from it the board's current address, and that the path works.
+ * Returns `wg set` arguments that switch the keep-alive off and on, which sends the peer an empty packet. The peer
+ * learns from it the board's current address, and that the path works.
  */
-export function renderKeepalives(publicKeys: Iterable<string>, keepaliveSeconds = defaultKeepaliveSeconds): string[] {
+export function renderKeepalives(publicKey: string, keepaliveSeconds: number): string[] {
   const steps = keepaliveSeconds === 0 ? [0, defaultKeepaliveSeconds, 0] : [0, keepaliveSeconds];
-  return Array.from(publicKeys).flatMap((key) =>
-    steps.flatMap((seconds) => ["peer", key, "persistent-keepalive", String(seconds)]),
-  );
-}
-
-/**
- * Returns `wg set` arguments that remove peers and add them as they were. WireGuard refuses a handshake that is dated before the
- * peer's last one, and only this makes it forget that date. Otherwise a board whose clock went back would stay locked out.
- */
-export function renderPeerResets(peers: readonly TunnelPeer[]): string[] {
-  return peers.flatMap(({ publicKey, endpoint, allowedIps, keepaliveSeconds = 0 }) => [
-    ...["peer", publicKey, "remove"],
-    ...["peer", publicKey, "allowed-ips", allowedIps.join(), "persistent-keepalive", String(keepaliveSeconds)],
-    ...(endpoint === undefined ? [] : ["endpoint", endpoint]),
-  ]);
+  return steps.flatMap((seconds) => ["peer", publicKey, "persistent-keepalive", String(seconds)]);
 }

@@ -32,7 +32,6 @@ const fleetSchema = z.object({
         node: z.string().default(""),
         address: z.string(),
         isRekeyed: z.boolean().optional(),
-        passesNotes: z.boolean().optional(),
         isOffline: z.boolean().optional(),
       }),
     ),

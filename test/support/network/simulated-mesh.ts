@@ -77,7 +77,7 @@ export class SimulatedMesh {
     this.boards = plans.map((plan, index) => new SimulatedBoard(index, plan));
     this.#byKey = new Map(this.boards.map((board) => [board.key, board]));
     const voters = voterCount === 0 ? ["nas"] : this.boards.slice(0, voterCount).map(({ name }) => name);
-    this.#voters = voters.map((node) => ({ node, passesNotes: true }));
+    this.#voters = voters.map((node) => ({ node }));
     for (const [index, { name, key, endpoint, lan, plan, paths }] of this.boards.entries()) {
       const annotations = { [publicKeyAnnotation]: key, [endpointAnnotation]: endpoint, ...placeReport.entry(lan) };
       const labels = plan.site === undefined ? {} : { [siteLabel]: plan.site };
@@ -206,7 +206,7 @@ export class SimulatedMesh {
     if (lostBefore !== board.paths.lostRelays.join()) this.#meshes.delete(board.name);
     board.dueMs = this.#nowMs + Math.max(1, Math.min(findings.againMs, 60_000));
     const orders = { byNode: findings.orders, doorbell: `${doorbellAddress}:1` };
-    this.#apply(board, renderPeerChanges(tunnelPeers, peers, { declared: new Map(), isLost: () => false, orders }));
+    this.#apply(board, renderPeerChanges(tunnelPeers, peers, { declared: new Map(), orders }));
     for (const [note, to] of findings.notes) this.#passNote(board, note, to);
     if (!this.hasLeader || !board.paths.isConnected) return;
     if (placeReport.text(findings.place) === placeReport.text(published)) return;

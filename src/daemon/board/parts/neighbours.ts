@@ -26,6 +26,8 @@ import { packetsSent } from "#platform/host/network/packets-sent.ts";
 const checkMs = 10_000;
 /** The check interval on a metered link: longer than the board needs to notice a lost connection to its voter. */
 const meteredCheckMs = 120_000;
+/** The longest pause between probes of a board that has just become unreachable. */
+const probeIntervalMsMax = { usual: 25_000, metered: 600_000 };
 /** The number of non-voter boards that are probed to check whether the tunnel works at all. */
 const sampleSize = 3;
 
@@ -34,8 +36,7 @@ type Context = BoardPartContext<{ readonly unreachable: Latest<ReadonlySet<strin
 /** The latest traffic counters of the WireGuard tunnel, by node name. */
 type Counters = Map<string, NodeTraffic>;
 
-/** Starts monitoring other boards. Unreachable ones are probed every `keepaliveSeconds`. */
-export function startNeighbours(context: Context, network: BoardNetwork, keepaliveSeconds: number): RunningPart {
+export function startNeighbours(context: Context, network: BoardNetwork): RunningPart {
   const { services, isConnected, clock, log } = context;
   const counters: Counters = new Map();
   const peers = peersPart({
@@ -48,7 +49,7 @@ export function startNeighbours(context: Context, network: BoardNetwork, keepali
     },
     relayedBy: (relay) => listRelayedBy(relay, counters).map(({ node }) => node),
     answers: (node) => isPeerReachable(counters.get(node)),
-    probeIntervalMsMax: keepaliveSeconds * 1_000,
+    probeIntervalMsMax: context.board.telemetry.metered ? probeIntervalMsMax.metered : probeIntervalMsMax.usual,
     onUnreachable(nodes) {
       services.unreachable.send(nodes);
       network.setUnreachable(nodes);

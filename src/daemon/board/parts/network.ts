@@ -40,10 +40,6 @@ import { BoardPorts } from "./board-ports.ts";
 import { startNeighbours } from "./neighbours.ts";
 import { joinQuietPaths, quietPathPorts } from "./quiet-tunnels.ts";
 
-/** A metered board's keep-alive to boards of earlier releases. Many NATs time out sooner, so it may have to send first. */
-const meteredKeepaliveSeconds = 600;
-const usualKeepaliveSeconds = 25;
-
 const needs = {
   detour: detourFeed,
   dnsRoute: dnsRouteFeed,
@@ -64,7 +60,6 @@ export const networkPart = definePart({
 async function startBoardNetwork(context: Context): Promise<RunningPart & { readonly network: BoardNetwork }> {
   const { board, desired, reporter, services } = context;
   const { address, ports, podCidr, serviceCidr } = board.identity;
-  const keepaliveSeconds = board.telemetry.metered ? meteredKeepaliveSeconds : usualKeepaliveSeconds;
   const quietPaths = quietPathPorts(context);
   const recordWarning = warningRecorder(context);
   const portGate: BoardPorts = await BoardPorts.open(context, {
@@ -73,7 +68,6 @@ async function startBoardNetwork(context: Context): Promise<RunningPart & { read
   });
   const network: BoardNetwork = await startNetwork({
     ...context,
-    keepaliveSeconds,
     quietPaths,
     log: context.log.with({ room: "network" }),
     podCidrFleet: podCidr,
@@ -117,7 +111,7 @@ async function startBoardNetwork(context: Context): Promise<RunningPart & { read
     portGate,
     network,
     startApiRoute(context, network),
-    startNeighbours(context, network, keepaliveSeconds),
+    startNeighbours(context, network),
   );
   return { ...running, network };
 }

@@ -5,10 +5,7 @@ import { jsonAs } from "#lib/parse-json.ts";
 import type { BoardNetwork } from "#network/board-network.ts";
 import type { QuietPathPorts } from "#network/ports.ts";
 import type { QuietPathsOptions } from "#network/reachability/quiet-paths.ts";
-import { findFirstPlace } from "#network/render/mesh.ts";
-import { readPathReport } from "#network/render/relays.ts";
 import type { BoardPartContext } from "#platform/board/board-part.ts";
-import { votersOfSlice } from "#platform/board/read-slice.ts";
 import { ownLanReader } from "#platform/host/network/own-lan.ts";
 import { runCommand } from "#platform/host/run-command.ts";
 import { listTalkers } from "#platform/nftables/connections.ts";
@@ -41,17 +38,9 @@ export async function joinQuietPaths(context: Context, network: BoardNetwork, po
     if (received !== undefined) network.hear(received.from, received.note);
   });
   const lan = await ports.readLan();
-  let wasKept = false;
-  // The first report has the place, or all boards would begin to keep a tunnel to this one alive.
-  desired.slice.follow(({ view, objects }) => {
+  // The first report has the place, so that no board plans a path without it.
+  desired.slice.follow(({ view }) => {
     const own = view.node(node);
-    if (own !== undefined && placeReport.read(own).state === "value") return;
-    const voters = votersOfSlice(objects);
-    const paths = { node, ...readPathReport(own?.metadata.annotations) };
-    reporter.node.annotate(placeReport.entry(findFirstPlace(lan, paths, voters)));
-    // A voter of an earlier release drops the annotation, so it is reported again when the last one is upgraded.
-    const isKept = voters.some(({ passesNotes }) => passesNotes);
-    if (isKept && !wasKept && own !== undefined) reporter.node.reportAgain();
-    wasKept = isKept;
+    if (own === undefined || placeReport.read(own).state !== "value") reporter.node.annotate(placeReport.entry(lan));
   });
 }

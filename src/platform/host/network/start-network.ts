@@ -42,8 +42,7 @@ export interface NetworkOptions extends PartContext {
   readonly keptPorts: readonly number[];
   readonly ownAddress?: string;
   readonly portGate?: NonNullable<BoardNetworkOptions["portGate"]>;
-  readonly keepaliveSeconds?: number;
-  readonly quietPaths?: NonNullable<BoardNetworkOptions["quietPaths"]>;
+  readonly quietPaths: BoardNetworkOptions["quietPaths"];
   readonly onAnnotations?: NonNullable<BoardNetworkOptions["onAnnotations"]>;
   readonly onRefusal?: NonNullable<BoardNetworkOptions["onRefusal"]>;
   readonly probes: NetworkProbes;

@@ -1,3 +1,5 @@
+import { type NetworkOptions } from "#platform/host/network/start-network.ts";
+import { createDoorbell } from "#platform/wireguard/doorbell.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { NetworkProbes } from "#network/ports.ts";
 import { routeCounts } from "#platform/host/network/network-probes.ts";
@@ -12,5 +14,13 @@ export function bareBoardContext({ ownNet }: BareBoard, clock: Clock) {
     isTunnelFrozen: async () => false,
     forwardsPackets: () => true,
   };
-  return { ...partContext(clock), probes };
+  const quietPaths: NetworkOptions["quietPaths"] = {
+    isMetered: false,
+    isReturning: false,
+    doorbell: createDoorbell(),
+    readLan: async () => ({ lan: "10.99.0.0/24" }),
+    listTalkers: async () => [],
+    sendNote: () => {},
+  };
+  return { ...partContext(clock), probes, quietPaths };
 }
