@@ -424,8 +424,6 @@ if [ -e "$data/identity.json" ]; then
   note "this board belongs to a fleet already"
 elif [ -n "$join" ]; then
   [ "$voter" != 1 ] || board+=(--voter)
-  # Older releases take the token only as an argument.
-  "$bramble" join --help | grep BRAMBLE_TOKEN >/dev/null || board+=(--token "$token")
   BRAMBLE_TOKEN=$token "$bramble" join "$join" "${board[@]}" | sed -n '1s/^/  /p'
 else
   [ -z "$fleet" ] || board+=(--fleet "$fleet")

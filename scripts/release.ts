@@ -46,7 +46,7 @@ await new Command("release")
     if (flags.key !== undefined && resolve(flags.key).startsWith(`${resolve(out)}/`))
       throw new Error(`${flags.key} is in ${out}, which is emptied first: keep the key elsewhere`);
     if (flags.aptKey !== undefined) await requireAptKey(flags.aptKey);
-    // What an earlier release left there is not of this one.
+    // Files that lie there already are not of this release.
     rmSync(out, { recursive: true, force: true });
     mkdirSync(out, { recursive: true });
     const scratch = mkdtempSync(join(tmpdir(), "bramble-release-"));

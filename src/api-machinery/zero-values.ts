@@ -2,9 +2,11 @@
  * Kubernetes' types treat `hostNetwork: false` or `nodeSelector: {}` as absent, so clients drop such values when they
  * write an object back. Bramble drops them too, unless they are already stored: the object's hash must not change.
  */
+
 import { z } from "zod";
-import { definitionPrefix, isPlainObject } from "#api/meta/schema.ts";
+import { isPlainObject } from "#api/meta/schema.ts";
 import { fieldsOf, type Unwrapped, unwrap } from "#api/meta/schema-walk.ts";
+import { findStoredDefault } from "#migrations/contract/stored-defaults.ts";
 import { omitEmptyFields } from "./protobuf/numbered-fields.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -13,13 +15,9 @@ interface FieldRule {
   readonly schema: Unwrapped;
   /** The value that an omitted field gets. Undefined if zero and omitted mean different things for this field. */
   readonly absent: { readonly value: unknown } | undefined;
-  /** The default that earlier releases stored for an omitted field. */
-  readonly formerDefault: unknown;
+  /** A value that stored objects may have in place of an omitted field. */
+  readonly storedDefault: unknown;
 }
-
-const formerDefaults: Readonly<Record<string, Fields>> = {
-  [`${definitionPrefix.core}.PodSpec`]: { enableServiceLinks: true },
-};
 
 /** Returns the parsed `object` without zero values, except those that `stored`, its previous version, already has. */
 export function withoutZeros<T>(schema: z.core.$ZodType, object: T, stored?: T): T {
@@ -54,10 +52,10 @@ function dropZeros(schema: Unwrapped, value: unknown, stored: unknown): unknown 
   return result ?? value;
 }
 
-/** Whether the stored value `kept` differs from the new value `next` only by a zero value or an old default. */
-function isEquivalent({ absent, formerDefault }: FieldRule, kept: unknown, next: unknown): boolean {
+/** Whether the stored value `kept` differs from the new value `next` only by a zero value or a stored default. */
+function isEquivalent({ absent, storedDefault }: FieldRule, kept: unknown, next: unknown): boolean {
   if (kept === next || kept === undefined) return false;
-  if (kept === formerDefault) return next === undefined;
+  if (kept === storedDefault) return next === undefined;
   return absent !== undefined && isZero(kept) && next === absent.value;
 }
 
@@ -95,7 +93,7 @@ function getFieldRules(schema: Unwrapped): ReadonlyMap<string, FieldRule> {
       const isDropped = isCollection || (inner.def.type !== "object" && omitted.includes(name));
       const parsed = isDropped ? z.safeParse(field, undefined) : undefined;
       const absent = parsed?.success === true ? { value: parsed.data } : undefined;
-      return [name, { schema: inner, absent, formerDefault: formerDefaults[definition]?.[name] }];
+      return [name, { schema: inner, absent, storedDefault: findStoredDefault(definition, name) }];
     }),
   );
   knownRules.set(schema.def, rules);

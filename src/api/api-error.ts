@@ -1,6 +1,4 @@
-/** Refusals of the API: a closed set of reasons, each with its status code, rendered as a `Status` in one place. */
-import type { ApiStatus } from "./meta/status.ts";
-import { apiStatusSchema } from "./meta/status.ts";
+import { type ApiStatus, type RefusalStatus, refusalStatusSchema } from "./meta/status.ts";
 import { type Cause, causesText, statusCause } from "./validation/cause.ts";
 
 /** Every reason of a refusal and its HTTP status code. */
@@ -36,7 +34,7 @@ interface PluralName {
   readonly plural: string;
 }
 
-type Details = NonNullable<ApiStatus["details"]>;
+type Details = NonNullable<RefusalStatus["details"]>;
 
 interface RefusalOptions {
   readonly code?: number;
@@ -71,7 +69,7 @@ export class ApiError extends Error {
   }
 
   /** Returns the `Status` object for the response body. */
-  toStatus(): ApiStatus {
+  toStatus(): RefusalStatus {
     const { message, reason, code, details, continueToken } = this;
     return {
       kind: "Status",
@@ -85,9 +83,15 @@ export class ApiError extends Error {
     };
   }
 
+  /** Returns the same refusal with further details. */
+  withDetails(added: Details): ApiError {
+    const options = { code: this.code, ownReason: this.#ownReason };
+    return new ApiError(this.reason, this.message, { ...this.details, ...added }, options);
+  }
+
   /** Builds the error from a response. The reason is `Unknown` if the body is not a `Status`. */
   static fromReply(code: number, body: unknown): ApiError {
-    const parsed = apiStatusSchema.safeParse(body);
+    const parsed = refusalStatusSchema.safeParse(body);
     if (!parsed.success)
       return new ApiError("Unknown", `the server answered ${code} without a reason`, undefined, { code });
     const { reason, message, details } = parsed.data;
@@ -97,8 +101,8 @@ export class ApiError extends Error {
     });
   }
 
-  static badRequest(message: string): ApiError {
-    return new ApiError("BadRequest", message);
+  static badRequest(message: string, causes?: readonly Cause[]): ApiError {
+    return new ApiError("BadRequest", message, causes && withCauses({}, causes));
   }
 
   static unauthorized(message = "Unauthorized"): ApiError {

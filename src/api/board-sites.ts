@@ -24,7 +24,7 @@ export interface Site<Member> {
   readonly boards: readonly Member[];
 }
 
-/** The prefix length that is assumed for a board that reports no LAN, as those of earlier releases do. */
+/** The prefix length that is assumed for a board that reports no LAN. */
 const usualLanBits = 24;
 
 /** Returns the sites of these Nodes, sorted by name. Every Node is in exactly one. */

@@ -12,7 +12,7 @@ export interface TokenTerms {
   readonly expiresMs: number | undefined;
   /** Whether the board may become a voter. */
   readonly voter: boolean;
-  /** Whether the board may only ask. Such a token lacks the other usages, so voters of earlier releases refuse it. */
+  /** Whether the board may only ask. Such a token lacks the other usages. */
   readonly approval?: boolean;
   readonly description: string;
 }

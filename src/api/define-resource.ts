@@ -40,7 +40,7 @@ interface Common<T extends ApiObject> {
   readonly nameRule?: TextRule;
   /** Validation beyond types and metadata. It may skip the parts that the object shares with `current`. */
   validate?(object: T, current?: T): readonly Cause[];
-  /** Validates objects from clients against rules that earlier releases lacked. */
+  /** Validates objects from clients against rules that stored objects may break. */
   validateSubmitted?(object: T): readonly Cause[];
   readonly answersWithDeleted?: true;
   /** Warnings about valid fields without effect. */

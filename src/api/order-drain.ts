@@ -26,17 +26,15 @@ export async function readDrain(send: Send, board: string): Promise<BoardDrain> 
   return { order: spec.drain, status: status.drain, nextId: metadata.resourceVersion };
 }
 
-/** Cordons the board, and replaces its order. Returns false if a voter of an earlier release has dropped the order. */
-export async function orderDrain(send: Send, board: string, order: DrainOrder): Promise<boolean> {
+/** Cordons the board, and replaces its order. */
+export async function orderDrain(send: Send, board: string, order: DrainOrder): Promise<void> {
   const drain = { gracePeriodSeconds: null, timeoutSeconds: null, ...order };
-  const written = await send({
+  await send({
     method: "PATCH",
     path: nodePath(board),
-    query: { fieldValidation: "Ignore" },
     contentType: "application/merge-patch+json",
     body: { spec: { unschedulable: true, drain } },
   });
-  return drainedNodeSchema.parse(written).spec.drain?.id === order.id;
 }
 
 function nodePath(board: string): string {

@@ -98,6 +98,7 @@ export function parseOrRefuse<T extends ApiObject>(
   const { kind, version } = resource;
   throw ApiError.badRequest(
     `${kind} in version "${version}" cannot be handled as a ${kind}: ${causesText(parsed.causes)}`,
+    parsed.causes,
   );
 }
 

@@ -1,7 +1,7 @@
 /** Builds the causes for a refused object: the mistakes and their consequences, with Kubernetes' field paths. */
 import { withReportedFields } from "./reported-fields.ts";
 import type { AnyResource } from "./resource.ts";
-import type { Cause, CauseReason } from "./validation/cause.ts";
+import { type Cause, type CauseReason, reportAt } from "./validation/cause.ts";
 
 /** Builds the full error list for a refused `object`, parsed or not. One of `causes` must be more than a warning. */
 export function refusalCauses(resource: AnyResource, object: unknown, causes: readonly Cause[]): readonly Cause[] {
@@ -29,7 +29,7 @@ function selectorFollowUpErrors({ kind }: AnyResource, causes: readonly Cause[])
   const labels = "spec.template.metadata.labels";
   const isMissing = causes.some(({ field, reason }) => field === "spec.selector" && reason === "FieldValueRequired");
   if (!workloads.has(kind) || !isMissing) return following;
-  return [...following, followUpError(labels, "`selector` does not match template `labels`")];
+  return [...following, reportAt(followUpError(labels, "`selector` does not match template `labels`"))];
 }
 
 /** The kinds of errors that prevent CEL validation, because CEL rules assume valid types, sizes and required fields. */

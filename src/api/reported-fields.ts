@@ -5,22 +5,22 @@
 import { sameJson } from "#lib/same-json.ts";
 import { isPlainObject } from "./meta/schema.ts";
 import type { AnyResource } from "./resource.ts";
-import type { Cause } from "./validation/cause.ts";
+import type { Cause, CauseReason } from "./validation/cause.ts";
 
-/** Rewrites a field path that matches `place` to `reported`, unless the error message matches `except`. */
-type Rule = readonly [place: RegExp, reported: string, except?: RegExp];
+/** Rewrites a field path that matches `place` to `reported`, unless the cause has one of the reasons in `except`. */
+type Rule = readonly [place: RegExp, reported: string, except?: readonly CauseReason[]];
 
 /** Rules for fields that several kinds share. */
 const sharedRules: readonly Rule[] = [
   [/^(metadata\.ownerReferences)\[\d+\]/, "$1"],
-  [/\b(template)\.metadata\.(labels|annotations)$/, "$1.$2", /`selector` does not match|must be '/],
+  [/\b(template)\.metadata\.(labels|annotations)$/, "$1.$2"],
   [/\.(accessModes|envFrom)\[\d+\]$/, ".$1"],
   [/\.(resizePolicy|httpHeaders)\[\d+\]\.\w+$/, ".$1"],
-  [/\.((?:schedulingGates|resources\.claims)\[\d+\])\.name$/, ".$1", /only deletion is allowed/],
-  [/\.volumeMounts\[\d+\]\.(subPath|subPathExpr|mountPropagation|recursiveReadOnly)$/, ".volumeMounts.$1", /exclusive/],
+  [/\.((?:schedulingGates|resources\.claims)\[\d+\])\.name$/, ".$1", ["FieldValueForbidden"]],
+  [/\.volumeMounts\[\d+\]\.(subPath|subPathExpr|mountPropagation|recursiveReadOnly)$/, ".volumeMounts.$1"],
   [/\.downwardAPI\.items\[\d+\]/, ".downwardAPI"],
   [/\.projected\.sources\[\d+\]\.serviceAccountToken\.path$/, ".projected.path"],
-  [/\.csi\.nodePublishSecretRef\.name$/, ".csi.name", /^Required/],
+  [/\.csi\.nodePublishSecretRef\.name$/, ".csi.name", ["FieldValueRequired"]],
   [/\bspec\.shareProcessNamespace$/, "spec.securityContext.shareProcessNamespace"],
   [/(Execution\[\d+\](?:\.podAffinityTerm)?)\.namespaces\[\d+\]$/, "$1.namespace"],
   [/^spec\.updateStrategy\.type$/, "spec.updateStrategy"],
@@ -29,10 +29,7 @@ const sharedRules: readonly Rule[] = [
 const rulesByKind: Readonly<Record<string, readonly Rule[]>> = {
   CustomResourceDefinition: [[/(\.additionalPrinterColumns\[\d+\])\.jsonPath$/, "$1.JSONPath"]],
   Node: [[/^spec\.taints\b/, "metadata.taints"]],
-  PersistentVolume: [
-    [/^spec\.(nodeAffinity|volumeMode)$/, "$1", /^(?:Required|Unsupported)/],
-    [/^spec\.\w+$/, "spec.persistentvolumesource", /^(?!.*persistentvolumesource)/],
-  ],
+  PersistentVolume: [[/^spec\.(nodeAffinity|volumeMode)$/, "$1", ["FieldValueRequired", "FieldValueNotSupported"]]],
   ResourceQuota: [[/^(spec\.scopeSelector\.matchExpressions)\[\d+\]/, "$1"]],
   RuntimeClass: [[/^scheduling\.tolerations\[/, "scheduling.tolerations.tolerations["]],
   Service: [[/^spec\.loadBalancerSourceRanges\b/, "spec.LoadBalancerSourceRanges"]],
@@ -47,8 +44,9 @@ export function withReportedFields(resource: AnyResource, object: unknown, cause
     ...(rulesByKind[resource.kind] ?? []),
   ];
   return causes.map((cause) => {
+    if (cause.reportedField !== undefined) return cause;
     const reportedField = rules.reduce(
-      (field, [place, reported, except]) => (except?.test(cause.message) ? field : field.replace(place, reported)),
+      (field, [place, reported, except]) => (except?.includes(cause.reason) ? field : field.replace(place, reported)),
       cause.field,
     );
     return reportedField === cause.field ? cause : { ...cause, reportedField };
@@ -69,11 +67,5 @@ function commonPartRules(definition: unknown): readonly Rule[] {
   if (!Array.isArray(versions)) return [];
   return Object.entries(versionParts)
     .filter(([part]) => versions.every((version) => sameJson(member(version, part), member(versions[0], part))))
-    .map(
-      ([part, name]): Rule => [
-        new RegExp(`^spec\\.versions\\[\\d+\\]\\.${part}\\b`),
-        `spec.${name}`,
-        /schemas are required/,
-      ],
-    );
+    .map(([part, name]): Rule => [new RegExp(`^spec\\.versions\\[\\d+\\]\\.${part}\\b`), `spec.${name}`]);
 }

@@ -95,7 +95,7 @@ export interface Resource<T extends ApiObject = ApiObject> {
    * skip the parts that both share.
    */
   validate(object: T, current?: T): readonly Cause[];
-  /** Validates objects from clients against rules that earlier releases lacked. Only these errors may become warnings. */
+  /** Validates objects from clients against rules that stored objects may break. Only these errors may become warnings. */
   validateSubmitted?(object: T): readonly Cause[];
   /** Validates an update, after `prepareForUpdate`: finds changes of immutable fields. `validate` checks the rest. */
   validateUpdate(next: T, current: T): readonly Cause[];

@@ -16,8 +16,14 @@ const noLeaderRetrySeconds = 1;
 
 /** Converts a thrown error to an HTTP code and a `Status`. Unexpected errors are logged and answered with 500. */
 export function toErrorStatus(thrown: unknown, log: Logger): Refusal {
-  const error = asApiError(thrown, log);
+  const refusal = asApiError(thrown, log);
+  const error = isFleetUnavailable(thrown) ? refusal.withDetails({ isFleetUnavailable: true }) : refusal;
   return { code: error.code, status: error.toStatus() };
+}
+
+function isFleetUnavailable(thrown: unknown): boolean {
+  if (thrown instanceof OutcomeUnknownError) return thrown.cause instanceof NoMajorityError;
+  return thrown instanceof NoMajorityError || thrown instanceof NoLeaderError || thrown instanceof DeadlineError;
 }
 
 function asApiError(thrown: unknown, log: Logger): ApiError {

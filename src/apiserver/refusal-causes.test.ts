@@ -1,7 +1,6 @@
 /** The causes of refusals: programs get Kubernetes' paths, and people the places in their manifest. */
 import { beforeEach, describe, expect, it } from "vitest";
 import type { Cause } from "#api/validation/cause.ts";
-import { parseStatusCause } from "#api/validation/cause.ts";
 import { TestApi } from "#test/support/apiserver/test-api.ts";
 
 type Request = readonly [path: string, body: object];
@@ -183,7 +182,7 @@ describe("a cause has Kubernetes' path, and its message the exact place", () => 
   ])("%s", async (reported, exact, [path, body]) => {
     const { message, details } = (await server.send("POST", path, body)).body;
     expect(details.causes).toMatchObject([{ field: reported, message: expect.stringContaining(` (at ${exact})`) }]);
-    const cause = parseStatusCause(details.causes[0]);
+    const cause = details.causes[0].inManifest ?? details.causes[0];
     expect(cause.field).toBe(exact);
     expect(message).toContain(`is invalid: ${exact}: ${cause.message}`);
   });

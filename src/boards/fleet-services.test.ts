@@ -4,7 +4,6 @@ import { endpointSliceResource } from "#api/kinds/discovery/endpoint-slice.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { serviceResource } from "#api/kinds/service.ts";
 import { isConditionTrue } from "#api/meta/condition.ts";
-import { BoardCable } from "#test/support/boards/board-cable.ts";
 import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 import { makeDaemonSet } from "#test/support/client/objects.ts";
 
@@ -43,18 +42,6 @@ describe("a fleet of three boards with Services", () => {
     await fleet.pass(60_000);
     const after = { transactions: fleet.test.store.transactions, sent: fleet.socket.sent.length, writes: writes() };
     expect(after).toEqual(before);
-  });
-
-  it("tells nothing of Services to a board that is too old to ask", async () => {
-    const old = new BoardCable("b4");
-    const kinds: string[] = [];
-    old.onMessage((kind) => kinds.push(kind));
-    old.plugInto(fleet.socket);
-    const hello = { session: "s", digest: "", version: "v0.1.0" };
-    await old.send("hello", new TextEncoder().encode(JSON.stringify(hello)));
-    await fleet.until("it is answered", () => kinds.length > 0);
-    await fleet.pass(1000);
-    expect(new Set(kinds)).toEqual(new Set(["slice"]));
   });
 
   it("changes no endpoint while bramble alone ends on a board and starts again", async () => {

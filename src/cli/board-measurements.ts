@@ -8,11 +8,11 @@ import type { ShownTable } from "./objects/table-text.ts";
 
 const answerSchema = z.object({ boards: z.array(listedBoardSchema) });
 
-/** Undefined if the user may not read the list, or the voter's release has none. */
+/** Undefined if the user may not read the list. */
 export async function readBoardList(session: ObjectSession): Promise<readonly ListedBoard[] | undefined> {
   const answer = await session
     .request({ method: "GET", path: boardListPath })
-    .catch(ignoreStatus(httpStatus.forbidden, httpStatus.notFound));
+    .catch(ignoreStatus(httpStatus.forbidden));
   return answer === undefined ? undefined : answerSchema.parse(answer).boards;
 }
 

@@ -78,7 +78,8 @@ it("says that nothing matches, and prints the Nodes themselves as JSON", async (
   expect(items).toMatchObject([{ kind: "Node", metadata: { name: "till-9" } }]);
 });
 
-it.each([403, 404])("lists the Nodes if the voter answers %i, but ignores no filter", async (status) => {
+it("lists the Nodes if the voter refuses the list, but ignores no filter", async () => {
+  const status = 403;
   const { out, err } = await list("", status);
   expect(err).toContain("Note: versions and measurements need the role view");
   expect(out).toBe("NAME\ntill-9\n");

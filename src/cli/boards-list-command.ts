@@ -31,8 +31,7 @@ export interface BoardsListFlags extends PlaceFlags, BoardChoice, Partial<Record
   readonly search?: string;
 }
 
-const unanswered =
-  "versions and measurements need the role view for the whole fleet, and voters of release 0.9.0 or later";
+const unanswered = "versions and measurements need the role view for the whole fleet";
 
 const tableFlags = { showLabels: false, headers: true, watch: false, ignoreNotFound: false };
 

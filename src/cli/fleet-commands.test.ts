@@ -38,7 +38,7 @@ class Voters {
         return { status: 200, body: { voter } };
       case "/bramble/v1/overview": {
         const directories = [{ node: "b1", key: "pvc-1", subject: "Retained volume of shop/old" }];
-        return { status: 200, body: { applications: [], attention: [], directories } };
+        return { status: 200, body: { applications: [], attention: [], claims: [], directories } };
       }
       case "/bramble/v1/boards/remove":
         return { status: 200, body: { node: invited } };

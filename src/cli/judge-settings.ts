@@ -12,7 +12,7 @@ export interface Objection {
   /**
    * - `fatal`: the board cannot start.
    * - `mistake`: the value cannot be what was meant, so `config check` fails. The board still starts, with a warning:
-   *   earlier releases accepted the value, and an upgrade must not stop a board.
+   *   it may have run with the value for long, and an upgrade must not stop a board.
    * - `warning`: the value may be meant.
    */
   readonly severity: "fatal" | "mistake" | "warning";

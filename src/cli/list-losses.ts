@@ -1,6 +1,5 @@
 /** Shows the data that exists only on a board, before a command erases it or removes the board. */
 
-import { ApiError } from "#api/api-error.ts";
 import { isSystemLabel } from "#api/board-labels.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { ApiClient } from "#client/api-client.ts";
@@ -36,8 +35,6 @@ export async function showBoardLosses({ api }: FleetConnection, board: string, i
     io.err(`This data exists only on ${board}:\n${formatLosses(losses)}`);
     io.err(`It stays on the disk of ${board}, which can join again with it.\n`);
   } catch (thrown) {
-    // Voters of the first releases have no overview.
-    if (thrown instanceof ApiError && thrown.reason === "NotFound") return;
     io.err(`Warning: cannot list the data that exists only on ${board}: ${messageOf(thrown)}\n`);
   }
 }

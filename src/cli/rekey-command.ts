@@ -81,9 +81,7 @@ async function rekey(actions: CliActions & RekeyActions, flags: RekeyFlags, io: 
 async function checkFleet(api: ApiTransport): Promise<RekeyCheck> {
   const reply = await api.request({ method: "POST", path: rekeyCheckPath, body: {} });
   if (reply.status !== 404) return rekeyCheckSchema.parse(successBody(reply));
-  throw new UsageError(
-    "this voter's release is too old to rekey, or you lack the right: upgrade the fleet, and ask as its administrator",
-  );
+  throw new UsageError("only the fleet's administrator may rekey it: use that kubeconfig");
 }
 
 async function rekeyAndSave(api: ApiTransport, target: KubeconfigTarget): Promise<void> {

@@ -1,4 +1,5 @@
 import { CommanderError } from "commander";
+import { ApiError } from "#api/api-error.ts";
 import { messageOf } from "#lib/errors.ts";
 import { ownValue } from "#lib/own-value.ts";
 import type { CliActions } from "./cli-actions.ts";
@@ -46,18 +47,26 @@ function formatCauseChain(error: Error): string {
   return error.cause instanceof Error ? `\ncaused by ${error.cause.stack ?? ""}${formatCauseChain(error.cause)}` : "";
 }
 
+/** The API's refusal behind an error, if the error still shows its words. */
+function findRefusal(error: unknown): ApiError | undefined {
+  if (error instanceof ApiError) return error;
+  const refusal = error instanceof Error ? findRefusal(error.cause) : undefined;
+  return refusal !== undefined && messageOf(error).includes(refusal.message) ? refusal : undefined;
+}
+
 /** Returns advice to append to the API's refusals, which have Kubernetes' words and name no remedy. */
 async function findAccessAdvice(error: unknown, args: readonly string[], lists: CommandLists): Promise<string> {
-  if (messageOf(error) === "Unauthorized")
+  const refusal = findRefusal(error);
+  // Other refusals of a credential have a message of their own, instead of only the reason.
+  if (refusal?.reason === "Unauthorized" && messageOf(error) === refusal.reason)
     return ": the fleet refuses this kubeconfig's token or certificate, which may be revoked or expired; an administrator can make a new kubeconfig with `bramble access grant`";
-  const [, verb = "", resource, scope = ""] =
-    /User ".*" cannot (\w+) resource "(.*?)"(.*)/.exec(messageOf(error)) ?? [];
-  if (resource === undefined && !messageOf(error).includes(" is forbidden: ")) return "";
+  if (refusal?.reason !== "Forbidden") return "";
+  const { verb = "", resource, namespace } = refusal.details?.missingRight ?? {};
   const command = (await import("./leading-options.ts")).findCommandWord(args);
   if (command === "dashboard") return "; ask an administrator for a link from Access > Give access in the dashboard";
   if (["access", "telemetry"].includes(command) && args.includes("grant"))
     return "; ask an administrator of the fleet to run this";
-  if (resource === undefined || !scope.includes(" at the cluster scope")) return "";
+  if (resource === undefined || namespace !== undefined) return "";
   const isRead = ["get", "list", "watch"].includes(verb);
   // Commands for devices and data also begin by listing the boards.
   if (isRead && resource === "nodes")

@@ -22,8 +22,13 @@ describe("bramble status with a kubeconfig", () => {
     ready: 1,
     desired: 1,
     addresses: [],
+    offlineBoards: [],
   };
-  const body = { applications: ["shop", "team"].map((namespace) => ({ ...web, namespace })), attention: [] };
+  const body = {
+    applications: ["shop", "team"].map((namespace) => ({ ...web, namespace })),
+    attention: [],
+    claims: [],
+  };
   const api = { request: async () => ({ status: 200, body }), watch: () => expect.unreachable() };
   const status = (line: string, hasFleet: boolean) =>
     brambleCommand(line, {
@@ -92,7 +97,7 @@ describe("bramble status", () => {
       { node: "b1", disk: "sda", bytesPerDay: 120e6, measuredSeconds: 600 },
       { node: "b2", disk: "mmcblk0", bytesPerDay: 4.4e9, measuredSeconds: 86_400 },
     ];
-    const ownNode = answering({ ...own, overview: { applications: [], attention: [], writes } });
+    const ownNode = answering({ ...own, overview: { applications: [], attention: [], claims: [], writes } });
     expect((await brambleCommand("status", { actions: { ownNode } })).out).toMatch(
       /^b2 +4\.4 GB a day to mmcblk0, measured over 24h\nb1 +120 MB a day to sda, measured over 10m$/m,
     );
@@ -116,7 +121,7 @@ describe("bramble status", () => {
   it("shows an upgrade until all boards are done", async () => {
     const shown = async (done: number) => {
       const upgrade = { version: "1.1.0", target: "program", phase: "Running", done, total: 3, message: "" };
-      const overview = { applications: [], attention: [], upgrade };
+      const overview = { applications: [], attention: [], claims: [], upgrade };
       return (await brambleCommand("status", { actions: { ownNode: answering({ ...own, overview }) } })).out;
     };
     expect(await shown(1)).toContain("\n\nUpgrade to 1.1.0: Running, 1 of 3 boards done\n");

@@ -12,7 +12,6 @@ import { UsageError } from "#lib/errors.ts";
 import { parseAddress } from "#lib/ipv4.ts";
 import { formatJoinToken, newTokenCredential } from "#lib/join-token.ts";
 import { fetchTokens, removeToken } from "#protocol/access/join-tokens.ts";
-import { waitingListPath } from "#protocol/waiting-boards.ts";
 import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 
@@ -26,11 +25,8 @@ export interface CreateTokenOptions {
 
 const secrets = { group: "", version: "v1", plural: "secrets" };
 
-/** Sends a request about the waiting list. Throws `UsageError` if the voter's release has none. */
 export async function postToWaitingList({ api }: FleetConnection, path: string, body: object): Promise<unknown> {
-  const reply = await api.request({ method: "POST", path, body });
-  if (reply.status === 404) throw new UsageError("this voter's release has no waiting list: upgrade the fleet first");
-  return successBody(reply);
+  return successBody(await api.request({ method: "POST", path, body }));
 }
 
 /** Stores a new token in the fleet, and returns its text. */
@@ -39,7 +35,6 @@ export async function issueToken(
   { ttlMs, voter, approval = false, description }: CreateTokenOptions,
   io: CliContext,
 ): Promise<{ readonly token: string; readonly expiresMs: number | undefined }> {
-  if (approval) await postToWaitingList(fleet, waitingListPath, {});
   const credential = newTokenCredential(io.random);
   const expiresMs = ttlMs === undefined ? undefined : io.nowMs() + ttlMs;
   const body = tokenSecret(credential, { expiresMs, voter, approval, description });

@@ -2,7 +2,7 @@
 
 import { type ConditionStatus, findCondition, withCondition } from "#api/meta/condition.ts";
 import { formatTime } from "#api/meta/time.ts";
-import { allBoardsReached, failedAwayWords, waitsForBoards } from "#api/rules/daemon-set/boards-reached.ts";
+import { allBoardsReached, waitsForBoards, waitsForFailedBoards } from "#api/rules/daemon-set/boards-reached.ts";
 import { doublingMs } from "#lib/backoff.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
 
@@ -48,8 +48,8 @@ export function withBoardsReachedCondition(
 
 function describeUnreachedBoards({ awaited, failed, pending, timeoutMs }: UnreachedBoards) {
   if (failed.length > 0) {
-    const message = `${failedAwayWords}: ${formatBoardNames(failed)}; correct the version, or undo it`;
-    return { status: "False" as const, reason: waitsForBoards, message };
+    const message = `the rollout waits for boards that went away while the new version was failing there: ${formatBoardNames(failed)}; correct the version, or undo it`;
+    return { status: "False" as const, reason: waitsForFailedBoards, message };
   }
   if (awaited.length + pending.length === 0)
     return { status: "True" as const, reason: "AllBoardsReached", message: "every board has the current pod" };

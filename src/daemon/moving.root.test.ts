@@ -1,5 +1,3 @@
-/** Real boards on a LAN, without an engine, whose addresses change while they run and while they are off. */
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
 import { FleetDirectory } from "#platform/host/fleet-directory.ts";
@@ -98,21 +96,6 @@ describe.concurrent("boards whose addresses change", () => {
     for (const board of [b1, b2]) await board.setCable("up");
     await waitForAddress(b1, "10.99.0.1");
     await eventually(isWhole);
-  });
-
-  it("a voter that 0.8.0 has left at its VPN's address returns", { timeout: 600_000 }, async ({ onTestFinished }) => {
-    const b1 = await RunningBoard.plugIn(await TestLan.start(onTestFinished), "10.99.0.1");
-    await b1.found();
-    await b1.addVpn("tailscale0", "100.101.7.1");
-    await b1.setCable("down");
-    await eventually(async () => expect(await b1.bramble("voters list")).toContain("100.101.7.1:8883"));
-    await b1.stop();
-    // That release kept no such file.
-    await rm(join(dataDirOf(b1), "addresses.json"), { force: true });
-    await b1.setCable("up");
-    b1.start();
-    await waitForAddress(b1, "10.99.0.1");
-    await eventually(() => b1.get("/api/v1/nodes/b1"));
   });
 
   it("boards behind different routers reach each other through a voter", { tags: "long", timeout: 600_000 }, async ({

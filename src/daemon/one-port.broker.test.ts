@@ -195,7 +195,7 @@ it("an exception keeps a voter from the proxy, and a new voter may not use one",
   await expect(joinAt(proxied, "excepted")).rejects.toThrow(`${proxied.server} cannot be reached (connect`);
 });
 
-it("tells a proxy that inspects TLS from a voter of an earlier release", async () => {
+it("tells a proxy that inspects TLS from a server that takes no links", async () => {
   const serve = async (pki: Board["credentials"]["current"], options = {}) => {
     const server = createServer({ cert: `${pki.certificatePem}\n${pki.caPem}`, key: pki.keyPem, ...options });
     onTestFinished(() => void server.close());
@@ -206,8 +206,8 @@ it("tells a proxy that inspects TLS from a voter of an earlier release", async (
   const inspection = `the proxy ${proxy.host} may inspect TLS`;
   expect((await probe(proxied)).hindrance).toContain(inspection);
   await expect(joinAt(proxied, "inspected")).rejects.toThrow(inspection);
-  const older = await probe({ kind: "apiPort", server: await serve(founder.credentials.current) });
-  expect(older.hindrance).toContain("like a voter before 0.9.0");
+  const other = await probe({ kind: "apiPort", server: await serve(founder.credentials.current) });
+  expect(other.hindrance).toContain("takes no links of boards");
 });
 
 it("a voter relays blobs between sites, and the holder learns truly who asks", async () => {

@@ -27,7 +27,7 @@ import { type ServiceManager, serviceManager } from "#platform/host/service-mana
 import { systemClock, systemRandom } from "#platform/host/system-clock.ts";
 import { writeDurably } from "#platform/host/write-durably.ts";
 import { originalFeed } from "./board/board-services.ts";
-import { certifyVoterAddress, findCertifiedAddress } from "./board/parts/certificates.ts";
+import { certifyVoterAddress } from "./board/parts/certificates.ts";
 import { clockFloor } from "./board/parts/clock.ts";
 import { startBoard } from "./board/start-board.ts";
 import { ownAddresses, waitForNewAddress } from "./board/watch-address.ts";
@@ -161,8 +161,6 @@ async function runUntilChange(board: Board, run: Run): Promise<void> {
   const { identity, directory, environment } = board;
   const { log } = environment;
   log.info("starting", { version: bramble.version, fleet: identity.fleet, voter: identity.voterId });
-  // Read before a renewal replaces it.
-  const certified = findCertifiedAddress(board.credentials.current.certificatePem);
   const openVoter = async () => {
     const opened = await VoterMembership.open(board, fail);
     await certifyVoterAddress(board, opened, signal);
@@ -177,7 +175,6 @@ async function runUntilChange(board: Board, run: Run): Promise<void> {
   const question = {
     identity,
     known: await directory.readKnownAddresses(),
-    firstAddress: membership.firstAddress ?? certified,
     onKnown: (known: readonly KnownAddress[]) =>
       directory.writeKnownAddresses(known).catch((error: unknown) => {
         log.warn("cannot store the board's own address: check its disk", { error: messageOf(error) });

@@ -1,7 +1,15 @@
 import type { MigrationStep } from "./step.ts";
 import { admissionRuleVersions } from "./steps/admission-rule-versions.ts";
 import { appliedVersions } from "./steps/applied-versions.ts";
+import { defaultTolerations } from "./steps/default-tolerations.ts";
+import { unusedWebhook } from "./steps/unused-webhook.ts";
 import { upgradeBoardReasons } from "./steps/upgrade-board-reasons.ts";
 
 /** All steps, in the order in which they run. */
-export const steps: readonly MigrationStep[] = [upgradeBoardReasons, admissionRuleVersions, appliedVersions];
+export const steps: readonly MigrationStep[] = [
+  upgradeBoardReasons,
+  admissionRuleVersions,
+  appliedVersions,
+  defaultTolerations,
+  unusedWebhook,
+];

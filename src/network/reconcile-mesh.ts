@@ -46,7 +46,11 @@ export interface TunnelRequest {
  * Updates the tunnel's peers and routes, and returns the routes' MTUs by node. Call it after `reconcileBridge`: a route's
  * source must be a local address.
  */
-export async function reconcileTunnel(tunnel: Tunnel, links: Links, request: TunnelRequest): Promise<ReadonlyMap<string, number>> {
+export async function reconcileTunnel(
+  tunnel: Tunnel,
+  links: Links,
+  request: TunnelRequest,
+): Promise<ReadonlyMap<string, number>> {
   const { podCidr, peers, addresses, declared, mtuLimits } = request;
   let actualPeers = await tunnel.peers();
   const routes = actualPeers === undefined ? [] : await links.routesVia(tunnelName);

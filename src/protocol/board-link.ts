@@ -35,8 +35,6 @@ export const fleetHeldSchema = z.object({
   revisions: z.record(z.string(), z.string()),
   /** Whether the link is metered. Changes that do not concern the board's pods may then be batched. */
   metered: z.boolean().optional(),
-  /** Whether the board takes patches of endpoints, and does without entries that it cannot use. */
-  takesPatches: z.boolean().optional(),
 });
 export type FleetHeld = z.infer<typeof fleetHeldSchema>;
 
@@ -45,10 +43,8 @@ export const helloSchema = z.object({
   session,
   digest,
   version: z.string(),
-  /** Identifies the Services and endpoints that the board already has. Older boards omit it, and get no such data. */
+  /** Identifies the Services and endpoints that the board already has. Without it, it gets none. */
   fleet: fleetHeldSchema.optional(),
-  /** Whether the board accepts large slices in parts (`slice-parts.ts`). Older boards need them whole. */
-  takesParts: z.boolean().optional(),
   /** Whether the board's link unpacks compressed messages. */
   takesPacked: z.boolean().optional(),
   /** The digests of the slice's Nodes by arcs (`fleet-digest.ts`), so that only those that differ are sent. */
@@ -78,7 +74,7 @@ export const sliceMessageSchema = z.discriminatedUnion("type", [
     upserts: z.array(apiObject),
     /** The keys of the removed objects; see `sliceKey`. */
     removes: z.array(z.string()),
-    /** Only after the voter's clock has been set. Boards of 0.7.0 ignore it. */
+    /** Only after the voter's clock has been set. */
     timeMs,
   }),
 ]);
@@ -98,7 +94,7 @@ const reportItemSchema = z.discriminatedUnion("type", [
     type: z.literal("podStatus"),
     ...podRef,
     status: z.looseObject({}),
-    /** A static pod, for the API's mirror pod. Older voters ignore this field. */
+    /** A static pod, for the API's mirror pod. */
     mirror: z.looseObject({}).optional(),
   }),
   /** All containers of a deleted pod are gone from the board, or a mirror pod is outdated. */

@@ -22,7 +22,7 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
     tailLines: z.int().nonnegative().optional(),
     /** The earliest time of the lines to send, in milliseconds since 1970. */
     sinceMs: z.number().optional(),
-    /** The greatest age of the lines to send. It outranks `sinceMs`, because lines have the date of the board's kernel. */
+    /** The greatest age of the lines to send. The board judges it, because lines have the date of the board's kernel. */
     sinceSeconds: z.number().optional(),
     limitBytes: z.int().positive().optional(),
   }),
@@ -76,7 +76,7 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
     user: z.string(),
     from: z.string(),
   }),
-  /** Resource usage of the board and its containers; see `board-usage.ts`. Earlier releases ignore `withCounters`. */
+  /** Resource usage of the board and its containers; see `board-usage.ts`. */
   z.object({ type: z.literal("usage"), withCounters: z.boolean().optional() }),
   /** The board's own metrics, in Prometheus text format on channel 1. */
   z.object({ type: z.literal("metrics") }),

@@ -17,12 +17,12 @@ const clientCertificateSchema = z.object({
   key: z.string(),
   user: z.string(),
   groups: z.array(z.string()),
-  /** When the certificate was issued, or first used if an earlier release issued it. */
+  /** When the certificate was issued, or first used if its issue was not recorded. */
   since: z.string(),
   expires: z.string(),
   /** The voter whose `admin.kubeconfig` has or had the certificate. */
   voter: z.string().optional(),
-  /** Whether the fleet renews the certificate, also after it has expired. Absent before release 0.8.0. */
+  /** Whether the fleet renews the certificate, also after it has expired. */
   renews: z.boolean().optional(),
   /** Whether this request was made with the certificate. */
   isCaller: z.boolean(),

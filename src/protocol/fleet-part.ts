@@ -59,7 +59,6 @@ export const fleetMessageSchema = z.discriminatedUnion("type", [
     upserts: z.array(apiObject),
     /** The keys of the removed objects; see `sliceKey`. */
     removes: z.array(z.string()),
-    /** Only for a board that has declared `takesPatches`. */
     patches: z.array(endpointPatchSchema).optional(),
   }),
 ]);

@@ -33,7 +33,7 @@ export type RunFilter = z.infer<typeof runFilterSchema>;
 /** The `answerMs` that boards get before the logs of the others are shown. */
 export const promptAnswerMs = 1_000;
 
-/** `answerMs` shortens the wait for each board. Voters before release 0.9.0 ignore it. */
+/** `answerMs` shortens the wait for each board. */
 export const runQuerySchema = runFilterSchema.extend({ answerMs: z.coerce.number().int().positive().optional() });
 
 const boardRunSchema = z.object({
@@ -45,7 +45,7 @@ const boardRunSchema = z.object({
   /** The time when the container ended; absent while it runs. */
   endMs: z.number().optional(),
   exitCode: z.int().optional(),
-  /** The pod's creation time, by a voter's clock. Absent for containers that an earlier release started. */
+  /** The pod's creation time, by a voter's clock. Absent if the container's labels lack it. */
   podCreatedMs: z.number().optional(),
 });
 export type BoardRun = z.infer<typeof boardRunSchema>;
@@ -74,7 +74,7 @@ export const logRunsSchema = z.object({
 export type LogRuns = z.infer<typeof logRunsSchema>;
 export type LogRun = LogRuns["runs"][number];
 
-/** The owner's resource if an earlier release did not record the workload. The owner's name is then the pod's. */
+/** The owner's resource if only the pod's name is known. The owner's name is then the pod's. */
 export const unknownOwner = "unknown";
 
 /** The suffix that follows a workload's name in the names of its pods. */

@@ -81,7 +81,7 @@ export type RenewAnswer = z.infer<typeof renewAnswerSchema>;
 
 export const standingRequestSchema = z.object({ voterId });
 
-const standingFields = z.object({
+export const standingSchema = z.object({
   /** Whether the voter ID in the request is still a member of the fleet. */
   isMember: z.boolean(),
   /** The board may be a voter: it is one already, or it is invited. */
@@ -89,15 +89,7 @@ const standingFields = z.object({
   /** The current time in milliseconds since 1970, if the voter's clock is synchronized. */
   timeMs: z.number().nonnegative().optional(),
 });
-export type Standing = z.infer<typeof standingFields>;
-
-/** The name of `hasMembership` up to release 0.4.0, whose voters both send and require it. */
-export const formerMembership = "hasSeat";
-
-export const standingSchema = z
-  .looseObject({})
-  .transform((answer): unknown => ({ hasMembership: answer[formerMembership], ...answer }))
-  .pipe(standingFields);
+export type Standing = z.infer<typeof standingSchema>;
 
 const voterStatusSchema = z.object({
   id: z.string(),

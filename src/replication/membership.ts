@@ -28,12 +28,6 @@ export function memberOf({ id, role, context }: Peer): Member {
   return { id: id as VoterId, role, ...contextSchema.parse(JSON.parse(context)) };
 }
 
-/** Returns the earliest address of this voter that its log still has. */
-export function findFirstAddress({ id, log }: Readonly<Raft>): string | undefined {
-  const peers = log.entries.flatMap((entry) => (entry.type === "configuration" ? entry.peers : []));
-  return parseContext(peers.find((peer) => peer.id === id)?.context ?? "")?.address;
-}
-
 export function isInEffect(peers: readonly Peer[], change: MemberChange): boolean {
   const present = peers.find((peer) => peer.id === change.id);
   switch (change.type) {

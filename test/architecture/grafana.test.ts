@@ -28,7 +28,7 @@ async function shownNames(): Promise<ReadonlySet<string>> {
   const registry = new MetricRegistry();
   new RequestMeters(registry, clock, () => []).begin({ method: "GET", url: "/api" } as IncomingMessage)(200);
   registerTelemetryMetrics(registry, { readerCount: 0, messagesSent: 0 }, { connected: new Set() });
-  registerVerdictMetrics(registry, { overview: () => ({ applications: [], attention: [] }) });
+  registerVerdictMetrics(registry, { overview: () => ({ applications: [], attention: [], claims: [] }) });
   const environment = { clock, random: seededRandom(1), log: silentLogger, metrics: registry };
   new Controller({ ...environment, name: "test", reconcile: async () => ({ kind: "done" }) });
   const board = await boardMetrics(boardGauge("/tmp"), {

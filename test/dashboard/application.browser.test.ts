@@ -150,7 +150,7 @@ it("shows the end of a crashed container's log", async () => {
   await fixture.addPod("thermometer-pi-1", "main", ["starting", "no sensor at /dev/i2c-1"]);
   const message = "the container main crashed with exit code 3";
   const owner = { resource: "daemonsets", name: "thermometer" };
-  const pod = samplePod({ status: "CrashLoopBackOff", ready: 0, message, owner });
+  const pod = samplePod({ status: "CrashLoopBackOff", ready: 0, message, crashed: "main", owner });
   fixture.say({ about: "pod", namespace: "default", name: "thermometer-pi-1" }, pod);
   await go(thermometer);
   await page.locator(".notice", { hasText: message }).getByText("no sensor at /dev/i2c-1").waitFor();

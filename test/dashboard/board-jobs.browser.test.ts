@@ -44,7 +44,9 @@ it("makes a job without YAML, shows results as text, and suspends and deletes a 
   expect((await read("feed")).body.spec.template.spec.volumes).toMatchObject([{ hostPath: { path: "/srv/feed" } }]);
 
   const paths = [{ namespaces: ["default"], path: "/srv/feed", node: "pi-1" }];
-  await page.route("**/overview", (route) => route.fulfill({ json: { applications: [], attention: [], paths } }));
+  await page.route("**/overview", (route) =>
+    route.fulfill({ json: { applications: [], attention: [], claims: [], paths } }),
+  );
   await page.goto(`${fixture.url}#/storage`);
   await page.getByRole("row", { name: "/srv/feed" }).getByText("everything is lost with the board").waitFor();
 

@@ -310,15 +310,31 @@ it("lists applications with the worst verdict of their workloads, unless a custo
   await run(`compose -f ${home} up`);
   const entry = { namespace: "shop", resource: "deployments", desired: 1 };
   const applications = [
-    { ...entry, name: "web", verdict: { state: "Running" }, ready: 1, addresses: ["http://shop.local"] },
-    { ...entry, name: "db", verdict: { state: "Down", reason: "it crashes" }, ready: 0, addresses: [] },
+    {
+      ...entry,
+      name: "web",
+      verdict: { state: "Running" },
+      ready: 1,
+      addresses: ["http://shop.local"],
+      offlineBoards: [],
+    },
+    {
+      ...entry,
+      name: "db",
+      verdict: { state: "Down", reason: "it crashes" },
+      ready: 0,
+      addresses: [],
+      offlineBoards: [],
+    },
   ];
   const real = api;
   // These voters have no telemetry.
   api = {
     watch: (...given) => real.watch(...given),
     request: async (request) =>
-      request.path === overviewPath ? { status: 200, body: { applications, attention: [] } } : real.request(request),
+      request.path === overviewPath
+        ? { status: 200, body: { applications, attention: [], claims: [] } }
+        : real.request(request),
   };
   expect(await run("get apps -A")).toMatch(/\nshop +shop +compose +1\/2 +Down: db: it crashes +http:\/\/shop.local\n/);
   expect(await run("get applications")).toContain("Other namespaces have applications: add -A");

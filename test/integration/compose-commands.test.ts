@@ -111,7 +111,7 @@ it("does not say that a container is up while its board is offline", async () =>
   await run(`-f ${home} up -d --wait-timeout 15`);
   const real = api;
   const probe = { namespace: "shop", resource: "daemonsets", name: "probe", verdict: { state: "Down" }, addresses: [] };
-  const body = { applications: [{ ...probe, ready: 0, desired: 1, offlineBoards: ["b1"] }], attention: [] };
+  const body = { applications: [{ ...probe, ready: 0, desired: 1, offlineBoards: ["b1"] }], attention: [], claims: [] };
   api = {
     watch: (...given) => real.watch(...given),
     request: async (request) => (request.path === overviewPath ? { status: 200, body } : real.request(request)),

@@ -110,7 +110,9 @@ it("is not in a report, even if a voter of an earlier release sends it", async (
   const older: ApiTransport = {
     watch: (...request) => api.watch(...request),
     request: async (request) =>
-      request.path === overviewPath ? { status: 200, body: { applications: [], attention } } : api.request(request),
+      request.path === overviewPath
+        ? { status: 200, body: { applications: [], attention, claims: [] } }
+        : api.request(request),
   };
   let text = "";
   const writeArchive = async (_: string, files: ReadonlyMap<string, string>) => {

@@ -8,6 +8,7 @@ import type { Clock } from "#lib/clock.ts";
 import { messageOf } from "#lib/errors.ts";
 import type { Logger } from "#lib/logger.ts";
 import type { Random } from "#lib/random.ts";
+import { abilitiesForSlice } from "#previous-release/contract/announced-abilities.ts";
 import {
   type AgentLink,
   ackSchema,
@@ -129,7 +130,7 @@ export class AgentSession {
       digest: slice.digest,
       version,
       fleet: fleetHeld(),
-      takesParts: true,
+      ...abilitiesForSlice,
       takesPacked: link.takesPacked,
       // After a failure the board asks for all Nodes, in case their short digests have misled the voter.
       nodeArcs: this.#failures === 0 ? slice.nodeArcs() : undefined,

@@ -2,7 +2,9 @@
  * Holds the board's copy of the fleet part (`protocol/fleet-part.ts`), and applies the voter's messages to it. While
  * entries are missing, it also holds the next request to the voter.
  */
+
 import { z } from "zod";
+import { abilitiesForFleetPart } from "#previous-release/contract/announced-abilities.ts";
 import { type FleetHeld, type SliceObject, sliceKey } from "#protocol/board-link.ts";
 import { applyPatch, isPatchable, type PatchableSlice } from "#protocol/endpoint-patch.ts";
 import { arcStart, FleetDigest, ringPositionOf } from "#protocol/fleet-digest.ts";
@@ -155,7 +157,7 @@ export class FleetHolder {
       digest: this.#digest.whole,
       position: this.#position,
       revisions: this.#revisions,
-      takesPatches: true,
+      ...abilitiesForFleetPart,
       ...(this.#isMetered && { metered: true }),
     };
   }

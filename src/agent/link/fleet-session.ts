@@ -42,7 +42,7 @@ export class FleetSession {
     });
   }
 
-  /** Returns the state to send in the `hello` message. Voters of older releases ignore it and send no Services. */
+  /** Returns the state to send in the `hello` message. */
   stateForHello(): FleetHeld {
     this.end();
     this.#isOpen = true;

@@ -1,8 +1,7 @@
 /**
  * The logs of removed containers: hard links to the engine's files, so that no line is written twice. The path holds
  * all metadata: `<namespace>/<resource>/<workload>/<pod>/<container>_<run>_<start>_<end>_<exit code>_<part>.log`.
- * If the pod's creation is known, that path is a directory with the file `<pod's creation>.log`. Release 0.6.0 reads only
- * the first five elements of a path, so it finds such logs, too.
+ * If the pod's creation is known, that path is a directory with the file `<pod's creation>.log`.
  */
 import { link, readdir, stat } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";

@@ -1,9 +1,11 @@
 /** The facts about a container from which its log files and links are named. */
+
 import { parseTime } from "#api/meta/time.ts";
 import type { PodOwner } from "#api/rules/pod-owner.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { kernelMs } from "#lib/dates.ts";
-import { type BoardRun, unknownOwner } from "#protocol/log-runs.ts";
+import { resourceWithoutLabel } from "#migrations/contract/container-labels.ts";
+import type { BoardRun } from "#protocol/log-runs.ts";
 import { label } from "../pod/observed-pod.ts";
 import { engineIdOf, type RuntimeContainer } from "../ports/runtime.ts";
 
@@ -26,9 +28,7 @@ export function readLogMetadata(container: RuntimeContainer): LoggedContainer | 
   const [namespace = "", pod = "", podUid = "", name = "", attempt = ""] = [
     ...[label.namespace, label.pod, label.uid, label.container, label.attempt],
   ].map((key) => labels[key]);
-  // A container of an earlier release has no readable log file. If it has no workload label, its owner is unknown.
-  const [resource = logFile === undefined ? unknownOwner : "pods", owner = pod] =
-    labels[label.workload]?.split("/") ?? [];
+  const [resource = resourceWithoutLabel(logFile), owner = pod] = labels[label.workload]?.split("/") ?? [];
   const areNames = [namespace, pod, podUid, name, attempt, resource, owner].every((text) => fileName.test(text));
   if (!areNames || startedAtMs === undefined) return undefined;
   return {

@@ -191,7 +191,7 @@ export class PodLogs {
       this.#keptBytes += (await keepFile(`${logFile}.1`, pathOf(0))) + (await keepFile(logFile, pathOf(1)));
       return;
     }
-    // Containers created by an older Bramble release have a log format that only the engine can read.
+    // The container has a log format that only the engine can read.
     const { asJsonLog } = await import("./log-file.ts");
     const path = pathOf(1);
     const all = { follow: false, timestamps: true, tailLines: undefined, sinceMs: undefined };

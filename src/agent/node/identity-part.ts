@@ -21,8 +21,7 @@ export function startIdentityPart(
 ): PartLoop {
   const { node, facts, desired, reporter, clock } = context;
   let tokens = noTokens;
-  /** The version of the Node that was last judged on this connection. */
-  let judgedVersion: string | undefined;
+  let isNewConnection = true;
   let clone: { readonly address: string; readonly seenMs: number } | undefined;
   const reconcile = async () => {
     const sinceMs = clock.monotonicMs() - (clone?.seenMs ?? Number.NEGATIVE_INFINITY);
@@ -42,7 +41,7 @@ export function startIdentityPart(
   // reporting.
   const judge = () => {
     if (!desired.isInStep.value) {
-      judgedVersion = undefined;
+      isNewConnection = true;
       return;
     }
     const { annotations = {}, resourceVersion = "0" } = desired.slice.value.view.node(node)?.metadata ?? {};
@@ -57,8 +56,8 @@ export function startIdentityPart(
     reporter.node.annotate({ [identityTokenAnnotation]: formatTokens(tokens) });
     if (verdict.finding !== "none") reporter.node.reportAgain();
     // Only after the verdict, because a clone's report would overwrite the original's Node.
-    else if (resourceVersion !== judgedVersion) reporter.node.restoreDropped(judgedVersion === undefined);
-    judgedVersion = resourceVersion;
+    else if (isNewConnection) reporter.node.restoreDropped();
+    isNewConnection = false;
     if (verdict.finding !== "copyFound") return;
     clone = { address: describeOtherAddress(endpoint, ownAddress), seenMs: clock.monotonicMs() };
     loop.wake();

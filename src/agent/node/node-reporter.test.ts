@@ -1,6 +1,5 @@
-/** A board's features and annotations reach its Node, although voters of earlier releases drop them. */
+/** A board's annotations reach its Node, although a voter of the previous release drops some. */
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
-import { ownFeatures } from "#api/declared-features.ts";
 import { identityTokenAnnotation } from "#api/rules/board-health.ts";
 import { agentBench } from "#test/support/agent/agent-bench.ts";
 import { nodeObject, type TestBoard } from "#test/support/agent/test-board.ts";
@@ -12,8 +11,7 @@ const withTokens = (text: string) => ({
   ...nodeObject.metadata,
   annotations: { ...stored, [identityTokenAnnotation]: text },
 });
-const dropped = { ...nodeObject, metadata: withTokens("5/b") };
-const declared = { ...dropped, status: { declaredFeatures: ownFeatures } };
+const declared = { ...nodeObject, metadata: withTokens("5/b") };
 let board: TestBoard;
 
 beforeEach(async () => {
@@ -48,15 +46,6 @@ function reconnect(): void {
   board.voter.connect();
 }
 
-it("reports dropped features once for each change of the Node and each connection, until they are stored", async () => {
-  expect(await reportsAfter(() => board.voter.put(dropped))).toBe(1);
-  expect(board.voter.nodes.at(-1)).toMatchObject({ status: declared.status });
-  expect(await reportsAfter(() => {})).toBe(0);
-  expect(await reportsAfter(reconnect)).toBe(1);
-  expect(await reportsAfter(() => board.voter.put(declared))).toBe(0);
-  expect(await reportsAfter(reconnect)).toBe(0);
-});
-
 it("reports a dropped annotation on each connection, until a voter stores it", async () => {
   const annotations = { "bramble.io/new": "shop" };
   expect(await reportsAfter(() => board.agent.context.reporter.node.annotate(annotations))).toBe(1);
@@ -74,5 +63,6 @@ it.each([
   ["that is a refused clone", { metadata: withTokens("1/original 5/b") }],
 ])("a board %s does not report them again", async (_, change) => {
   await reportsAfter(() => board.voter.put({ ...declared, ...change }));
-  expect(await reportsAfter(() => board.voter.put({ ...dropped, ...change }))).toBe(0);
+  await reportsAfter(() => board.agent.context.reporter.node.annotate({ "bramble.io/new": "shop" }));
+  expect(await reportsAfter(reconnect)).toBe(0);
 });

@@ -3,13 +3,14 @@
 import { isBoardResource } from "#api/board-resources.ts";
 import type { Node } from "#api/kinds/node.ts";
 import type { NodeCondition } from "#api/kinds/node-status.ts";
-import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
 import { healthAnnotation, healthText } from "#api/rules/board-health.ts";
 import type { Clock } from "#lib/clock.ts";
 import { epochMs } from "#lib/dates.ts";
 import type { FaultCondition } from "#lib/parts/fault.ts";
 import type { HealthTable } from "#lib/parts/health-table.ts";
 import { sameJson } from "#lib/same-json.ts";
+import { lacksDroppedAnnotation } from "#previous-release/contract/dropped-annotations.ts";
 import type { ReportItem } from "#protocol/board-link.ts";
 import type { BoardSlice } from "../desired-state.ts";
 import { type BoardNode, type BoardState, buildNode } from "./board-node.ts";
@@ -53,19 +54,9 @@ export class NodeReporter {
     this.update();
   }
 
-  /**
-   * Reports the Node again if it lacks its features or one of its annotations: a voter of an earlier release drops those that it
-   * does not know. If such a voter gets this report, it finds no change and writes nothing, so this does not repeat.
-   */
-  restoreDropped(isNewConnection: boolean): void {
-    const { metadata, spec, status } = this.#registered ?? {};
-    // A stored annotation stays, so only another voter, or an upgraded one, can make a difference to these.
-    const lacksAnnotation =
-      isNewConnection && Object.keys(this.#annotations).some((key) => metadata?.annotations?.[key] === undefined);
-    if (status === undefined || (status.declaredFeatures !== undefined && !lacksAnnotation)) return;
-    // The leader writes the conditions of a board that is lost or has no pod addresses, and would undo each report.
-    if (findCondition(status.conditions, "Ready")?.status === "Unknown" || spec?.podCIDR === undefined) return;
-    this.reportAgain();
+  /** Reports the Node again on a new connection, if its last voter has not stored all of it. */
+  restoreDropped(): void {
+    if (lacksDroppedAnnotation(this.#registered, this.#annotations)) this.reportAgain();
   }
 
   /** Adds annotations to those of the Node. */

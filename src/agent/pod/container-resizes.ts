@@ -31,7 +31,7 @@ export class ContainerResizes {
       if (target === undefined || !running.has(target.id)) return [];
       const wanted = limitsText(pod, container);
       const current = this.#limits.get(target.id) ?? target.limits;
-      // Containers of older releases have no label with their limits, so assume that the limits are current.
+      // Limits that no label tells count as current, so that the container is not restarted on a guess.
       if (current === "") this.#limits.set(target.id, wanted);
       if (current === "" || current === wanted) return [];
       return { target, container, way: mustRestart(container, current, wanted) ? "restart" : "inPlace" };

@@ -24,6 +24,7 @@ export interface ResizeFacts {
 export interface Problem {
   readonly reason: string;
   readonly message: string;
+  readonly missingPath?: string;
 }
 
 export interface ContainerFacts {
@@ -108,7 +109,7 @@ function computeContainerState(
 function describeWaitForPod(pod: Pod, facts: ContainerFacts): ContainerState {
   const ofPod = facts.problems.get("");
   const reason = (pod.spec.initContainers ?? []).length > 0 ? "PodInitializing" : "ContainerCreating";
-  return { waiting: ofPod === undefined ? { reason } : { reason, message: ofPod.message } };
+  return { waiting: { ...ofPod, reason } };
 }
 
 function crashLoopProblem(pod: Pod, container: Container, ended: PodContainer): Problem {

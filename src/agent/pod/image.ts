@@ -63,7 +63,7 @@ export interface PullOptions extends Puller {
 }
 
 const digestRemedy =
-  "no loaded image of this name has this digest. Load an OCI archive that has it with bramble image load, also if a release before 0.7.0 has loaded the image already";
+  "no loaded image of this name has this digest. Load an OCI archive that has it with bramble image load, also if the image was loaded before";
 
 /**
  * Returns the image after it is on the board. Throws `StepError` (`ErrImageNeverPull`, `ErrImagePull`,

@@ -1,9 +1,11 @@
 /** Starts a lasting container again. If that is impossible, it starts a new one, and reports the loss of the files. */
+
 import { rm, stat, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Pod } from "#api/kinds/pod.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { toOneLine } from "#lib/one-line.ts";
+import { findObstacleWithoutHash } from "#migrations/contract/container-labels.ts";
 import type { AgentContext } from "../agent-context.ts";
 import { engineIdOf, type RuntimeContainerSpec, type RuntimeDevice } from "../ports/runtime.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
@@ -95,14 +97,7 @@ function findObstacle(ended: PodContainer, spec: RuntimeContainerSpec, start: La
   if (engineIdOf(ended.labels[label.networkSandbox] ?? "") !== engineIdOf(spec.labels[label.networkSandbox] ?? ""))
     return "the pod whose network it uses was replaced";
   const settings = ended.labels[label.settings];
-  if (settings === undefined) {
-    // Without the hash, the container's device numbers and stored values are unknown, and may be outdated by now.
-    const { env = [], envFrom = [] } = start.container;
-    const hasValues =
-      envFrom.length > 0 || env.some(({ valueFrom }) => valueFrom?.secretKeyRef ?? valueFrom?.configMapKeyRef);
-    if (spec.devices === undefined && !hasValues) return undefined;
-    return "an earlier release had created the former one with devices, or with variables that may have changed";
-  }
+  if (settings === undefined) return findObstacleWithoutHash(start.container, spec.devices !== undefined);
   return settings === spec.labels[label.settings]
     ? undefined
     : "its variables, limits, devices or the places of its volumes have changed";

@@ -61,9 +61,9 @@ export interface PodContainer extends RuntimeContainer {
   /** The pod's address, only on the sandbox; undefined on the host network. */
   readonly address: string | undefined;
   readonly graceSeconds: number;
-  /** The boot id at the container's creation; empty if an earlier release created it. */
+  /** The boot id at the container's creation; empty if its labels lack that. */
   readonly bootId: string;
-  /** The container's CPU and memory settings at its creation; empty if an earlier release created it. */
+  /** The container's CPU and memory settings at its creation; empty if its labels lack that. */
   readonly limits: string;
   /** How many earlier attempts were ended by a restart of the board. */
   readonly boardRestarts: number;

@@ -124,7 +124,7 @@ function optionEntries({ spec }: Pod): string[] {
   return (spec.dnsConfig?.options ?? []).map(({ name = "", value }) => (value ? `${name}:${value}` : name));
 }
 
-/** Drops entries that would break a line: static pods and pods from earlier releases may have any text here. */
+/** Drops entries that would break a line: static pods and stored ones may have any text here. */
 function singleLineEntries(entries: readonly string[] = []): string[] {
   return entries.filter((entry) => !hasControlCharacter(entry)).flatMap((entry) => entry.trim() || []);
 }

@@ -178,7 +178,7 @@ export async function startContainer(
   const { initContainers = [], containers } = findLatestPod(pod, context).spec;
   const latest = findLatestByName<typeof container>([...initContainers, ...containers], container);
   const variables = buildEnvironment(pod, latest, context.slice(), podFieldValues(pod, context), context.services());
-  // Write the hostname file here, because an earlier release may have started the sandbox without it.
+  // Write the hostname file here, because a running sandbox may lack it.
   if (hasOwnHostname(pod)) {
     const hostname = podHostname(applyNameHooks(pod, context));
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${hostname}\n`);

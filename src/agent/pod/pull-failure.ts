@@ -3,7 +3,7 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { splitImageName } from "#api/rules/images/image-name.ts";
 import { formatLoginCommand, loginSecretPrefix } from "#api/rules/images/stored-login.ts";
 import { messageOf } from "#lib/errors.ts";
-import { FetchError } from "../ports/images.ts";
+import { FetchError, NoBuildError } from "../ports/images.ts";
 
 export interface Puller {
   /** The board's architecture, `arm64`. */
@@ -76,9 +76,8 @@ export function chooseFailure(ofAgent: unknown, ofEngine: unknown): unknown {
 
 /** Whether the image itself or its credentials are at fault, and not this board or its link. */
 export function isFaultOfImage(answer: unknown): boolean {
-  const text = messageOf(answer);
-  if (answer instanceof FetchError) return /has no build for/.test(text);
-  return [noBuild, missing, refused].some((pattern) => pattern.test(text));
+  if (answer instanceof FetchError) return answer instanceof NoBuildError;
+  return [noBuild, missing, refused].some((pattern) => pattern.test(messageOf(answer)));
 }
 
 export function isOutOfSpace(answer: string): boolean {

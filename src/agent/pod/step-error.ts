@@ -19,6 +19,17 @@ export class StepError extends Error {
   }
 }
 
+/** A pod waits for a path that its board may not create. */
+export class MissingPathError extends StepError {
+  readonly path: string;
+
+  /** `rest` ends the message, and `source` says what names the path. */
+  constructor(path: string, rest: string, source = "hostPath") {
+    super("FailedMount", `${source} ${path} does not exist on this board, ${rest}`);
+    this.path = path;
+  }
+}
+
 /** Creates the error for a container that refers to a missing ConfigMap, Secret, key or field. */
 export function configError(message: string, cause?: unknown): StepError {
   return new StepError("CreateContainerConfigError", message, { cause });

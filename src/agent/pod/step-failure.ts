@@ -2,13 +2,14 @@
 import { withDiskRemedy } from "#lib/disk-faults.ts";
 import type { Problem } from "./container-status.ts";
 import type { PodStep } from "./plan.ts";
-import { StepError } from "./step-error.ts";
+import { MissingPathError, StepError } from "./step-error.ts";
 
 /** Converts a step's error to a problem for the pod's status. For events, see `eventReason`. */
 export function stepProblem(step: PodStep, thrown: unknown): Problem {
   return {
     reason: thrown instanceof StepError ? thrown.reason : failureReasons[step.type],
     message: withDiskRemedy(thrown),
+    ...(thrown instanceof MissingPathError && { missingPath: thrown.path }),
   };
 }
 

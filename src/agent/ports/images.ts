@@ -29,6 +29,9 @@ export class FetchError extends Error {
   }
 }
 
+/** The image has no build for this board's architecture. */
+export class NoBuildError extends FetchError {}
+
 /** The engine cannot import an image archive, although its disk has enough space. */
 export class ImageRefusedError extends Error {
   override readonly name = "ImageRefusedError";

@@ -25,7 +25,7 @@ export interface RuntimeContainer {
   readonly imageId: string;
   /**
    * The path of the log, in a format of `logs/log-file.ts`; older lines may be in `<logFile>.1`. Absent before the
-   * container starts, and if an earlier release created it.
+   * container starts, and if only the engine can read its log.
    */
   readonly logFile?: string;
   readonly createdAtMs: KernelDate;

@@ -51,7 +51,3 @@ it("lists and reads a log that 0.6.0 has kept", async () => {
   expect(await list()).toMatchObject([{ pod: "job1", startMs: 9_000 }]);
   expect(await read(1_000).text).toBe("hello\n");
 });
-
-it("keeps logs where 0.6.0 finds them, which reads the first five elements of a path", () => {
-  expect(currentPath.split("/").slice(0, 5).join("/")).toBe(pathIn060);
-});

@@ -1,9 +1,9 @@
 /** Checks and creates paths of the board according to `hostPath.type`. */
 import type { Stats } from "node:fs";
 import { stat } from "node:fs/promises";
-import { describeMissingPath } from "#api/rules/missing-path.ts";
 import { type EngineName, engines } from "#lib/engines.ts";
 import { messageOf } from "#lib/errors.ts";
+import { MissingPathError } from "../pod/step-error.ts";
 import type { Mounts } from "../ports/files.ts";
 import { makeDirectory, makeFile } from "./make-path.ts";
 import { failedMountError } from "./volume-files.ts";
@@ -75,7 +75,7 @@ async function createHostPath(path: string, type: string, source: string): Promi
   };
   if (type === "" || type === "DirectoryOrCreate") await makeDirectory(path, 0o755).catch(failed);
   else if (type === "FileOrCreate") await makeFile(path, 0o644).catch(failed);
-  else throw failedMountError(`${describeMissingPath(path, source)}, and type ${type} does not create it`);
+  else throw new MissingPathError(path, `and type ${type} does not create it`, source);
 }
 
 /** Reduces `ENOTDIR: not a directory, mkdir '/etc/hostname/data'` to `not a directory`. */

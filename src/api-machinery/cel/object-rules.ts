@@ -86,7 +86,7 @@ class Check implements RuleFindings {
       const values = { self, oldSelf: rule.optionalOldSelf === true ? optionalValue(oldSelf) : oldSelf };
       const fault = findCompileError(rule);
       if (fault !== undefined) {
-        // Only warn if a rule does not compile: an older release, which did not validate rules, has stored it.
+        // Only warn if a rule does not compile: its definition is stored already, and the object's author cannot mend it.
         const warning = `the rule ${rule.rule} of the kind's definition is not checked: ${fault}`;
         if (!this.warnings.includes(warning)) this.warnings.push(warning);
         continue;

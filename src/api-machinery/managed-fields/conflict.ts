@@ -14,10 +14,19 @@ export interface Conflict {
 /** Builds the error for a server-side apply with conflicts. `conflicts` must not be empty. */
 export function conflictError(conflicts: readonly Conflict[]): ApiError {
   const paths = conflicts.flatMap(({ manager, fields }) =>
-    [...pathsOf(fields)].map((path) => ({ text: managerText(manager), path: pathText(path) })),
+    [...pathsOf(fields)].map((path) => ({
+      manager: manager.manager,
+      text: managerText(manager),
+      path: pathText(path),
+    })),
   );
   const causes = paths.map(
-    ({ text, path }): Cause => ({ reason: "FieldManagerConflict", message: `conflict with ${text}`, field: path }),
+    ({ manager, text, path }): Cause => ({
+      reason: "FieldManagerConflict",
+      message: `conflict with ${text}`,
+      field: path,
+      manager,
+    }),
   );
   return ApiError.applyConflict(conflictMessage(paths), causes);
 }

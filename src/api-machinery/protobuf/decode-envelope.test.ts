@@ -132,8 +132,11 @@ describe("hostile bodies in Protocol Buffers", () => {
 });
 
 describe("field numbers", () => {
-  /** Bramble's own plain values, which only the leader writes, as JSON. */
-  const exceptions = new Set(["io.k8s.api.core.v1.PersistentVolumeStatus keepsReplacedData"]);
+  /** Bramble's own plain values, which only Bramble writes, as JSON. */
+  const exceptions = new Set([
+    "io.k8s.api.core.v1.PersistentVolumeStatus keepsReplacedData",
+    "io.k8s.api.core.v1.ContainerStateWaiting missingPath",
+  ]);
   /** Clients send these as JSON alone, through their dynamic client. */
   const isSent = ({ group }: { readonly group: string }) => group !== "apiextensions.k8s.io" && group !== "bramble.io";
   // Versions of older books come from files.

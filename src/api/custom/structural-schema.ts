@@ -48,7 +48,7 @@ const structuralSchemaSchema = z.object({
   "x-kubernetes-int-or-string": flag,
   "x-kubernetes-list-type": z.enum(["atomic", "set", "map"]).optional(),
   "x-kubernetes-list-map-keys": z.array(z.string()).optional(),
-  // Earlier releases stored any value here. Malformed rules are ignored, and the kind is still served.
+  // A stored definition may have any value here. Malformed rules are ignored, and the kind is still served.
   [rulesKey]: validationRulesSchema.optional().catch(undefined),
   "x-kubernetes-map-type": z.enum(["granular", "atomic"]).optional(),
   get properties() {

@@ -43,18 +43,13 @@ describe("definitions of custom kinds", () => {
     expect(definitionWarnings(odd)).toEqual([expect.stringContaining("the column A stays empty")]);
   });
 
-  it.each<unknown>([
-    { clientConfig: { url: "https://dogs.example.com/" } },
-    "https://dogs.example.com/",
-    { clientConfig: { service: { port: "https" } } },
-  ])("may change although an early release stored the webhook %j, which is never called", (webhook) => {
-    const { validate, prepareForUpdate, prepareForStatusUpdate } = customResourceDefinitionResource;
+  it("has no webhook with the strategy None", () => {
     const current = definition({});
-    const changed = { ...current, spec: { ...current.spec, conversion: { strategy: "None", webhook } } };
-    const stored = parseOrRefuse(customResourceDefinitionResource, changed);
-    expect(validate(stored)).toMatchObject([{ field: "spec.conversion.webhook" }]);
-    for (const prepare of [prepareForUpdate, prepareForStatusUpdate])
-      expect(validate(prepare(stored, stored))).toEqual([]);
-    expect(validate(prepareForUpdate(stored, current))).toHaveLength(1);
+    const conversion = { strategy: "None", webhook: { clientConfig: { url: "https://dogs.example.com/" } } };
+    const changed = parseOrRefuse(customResourceDefinitionResource, {
+      ...current,
+      spec: { ...current.spec, conversion },
+    });
+    expect(customResourceDefinitionResource.validate(changed)).toMatchObject([{ field: "spec.conversion.webhook" }]);
   });
 });

@@ -76,7 +76,7 @@ export function validateClaimSpec(spec: ClaimSpec, path: string): Cause[] {
   return causes;
 }
 
-/** Validates the names of the objects that a claim refers to. Earlier releases did not check them. */
+/** Validates the names of the objects that a claim refers to. Stored claims may have any. */
 export function validateClaimSources(spec: ClaimSpec, path: string): Cause[] {
   return [
     ...validateText(spec.volumeAttributesClassName || undefined, dnsSubdomain, `${path}.volumeAttributesClassName`),

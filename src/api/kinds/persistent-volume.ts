@@ -8,7 +8,7 @@ import { time } from "../meta/time.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { accessModesText, ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { type Cause, forbidden, invalid, required } from "../validation/cause.ts";
+import { type Cause, forbidden, invalid, reportAt, required } from "../validation/cause.ts";
 import { validateText } from "../validation/checks.ts";
 import { dnsSubdomain } from "../validation/names.ts";
 import { validateUnchanged } from "../validation/object-meta.ts";
@@ -93,7 +93,10 @@ export const persistentVolumeResource: Resource<PersistentVolume> = defineResour
     ...validateUnchanged("spec.volumeMode", next.spec.volumeMode, current.spec.volumeMode),
     ...persistentVolumeSourceNames.flatMap((name) =>
       validateUnchanged(`spec.${name}`, sourceOf(next, name), sourceOf(current, name)).map(({ field }) =>
-        forbidden(field, "spec.persistentvolumesource is immutable after creation"),
+        reportAt(
+          forbidden(field, "spec.persistentvolumesource is immutable after creation"),
+          "spec.persistentvolumesource",
+        ),
       ),
     ),
   ],

@@ -25,7 +25,7 @@ export function withPodDefaults(spec: PodSpec): PodSpec {
 }
 
 /**
- * Replaces `""` and 0 with the default where they have no meaning of their own. Templates of earlier releases keep
+ * Replaces `""` and 0 with the default where they have no meaning of their own. Stored templates keep
  * these values, so that their hashes do not change.
  */
 export function withFilledDefaults(spec: PodSpec): PodSpec {

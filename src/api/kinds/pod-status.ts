@@ -38,10 +38,12 @@ export type PodCondition = z.infer<typeof podConditionSchema>;
 export const resizeConditions: readonly string[] = ["PodResizePending", "PodResizeInProgress"];
 
 const containerStateSchema = define(`${prefix}.ContainerState`, "Waiting, running or terminated; at most one.", {
-  waiting: define(`${prefix}.ContainerStateWaiting`, "Why the container does not run yet.", {
-    reason: text,
-    message: text,
-  }).optional(),
+  waiting: define(
+    `${prefix}.ContainerStateWaiting`,
+    "Why the container does not run yet.",
+    { reason: text, message: text, missingPath: text },
+    { missingPath: "The host path that must exist first. This is Bramble's addition." },
+  ).optional(),
   running: define(`${prefix}.ContainerStateRunning`, "Since when the container runs.", { startedAt: time }).optional(),
   terminated: define(`${prefix}.ContainerStateTerminated`, "How the container ended.", {
     exitCode: int32Value,

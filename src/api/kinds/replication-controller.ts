@@ -7,7 +7,7 @@ import { typeMeta } from "../meta/type-meta.ts";
 import { labelsText } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { matchesLabelSelector } from "../selectors/label-selector.ts";
-import { type Cause, invalid, required } from "../validation/cause.ts";
+import { type Cause, invalid, reportAt, required } from "../validation/cause.ts";
 import { validateNonnegative } from "../validation/share.ts";
 import { workloadConditions } from "./apps/workload-condition.ts";
 import { podTemplateSpecSchema } from "./pod-template.ts";
@@ -112,10 +112,12 @@ function validateReplicationController({ spec }: ReplicationController): Cause[]
   if (template === undefined) return [...causes, required("spec.template")];
   if (!matchesLabelSelector({ matchLabels: selector }, template.metadata.labels))
     causes.push(
-      invalid(
-        "spec.template.metadata.labels",
-        template.metadata.labels ?? {},
-        "`selector` does not match template `labels`",
+      reportAt(
+        invalid(
+          "spec.template.metadata.labels",
+          template.metadata.labels ?? {},
+          "`selector` does not match template `labels`",
+        ),
       ),
     );
   return [...causes, ...validateLongRunningTemplate(template, "ReplicationController")];

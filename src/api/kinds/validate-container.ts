@@ -1,7 +1,16 @@
 /** Validates the containers of a pod. */
 
 import { parseQuantity } from "../meta/quantity.ts";
-import { type Cause, duplicate, forbidden, invalid, notFound, notSupported, required } from "../validation/cause.ts";
+import {
+  type Cause,
+  duplicate,
+  forbidden,
+  invalid,
+  notFound,
+  notSupported,
+  reportAt,
+  required,
+} from "../validation/cause.ts";
 import { validateChoice } from "../validation/checks.ts";
 import { dnsLabel, envVarName, labelKey, portName } from "../validation/names.ts";
 import type { Container, EnvVar } from "./container.ts";
@@ -125,7 +134,9 @@ function validateMounts({ volumeMounts = [] }: Container, path: string, volumes:
       if (sub?.split("/").includes("..")) causes.push(invalid(`${at}.${field}`, sub, "must not contain '..'"));
     }
     if (subPath !== undefined && subPathExpr !== undefined)
-      causes.push(invalid(`${at}.subPathExpr`, subPathExpr, "subPathExpr and subPath are mutually exclusive"));
+      causes.push(
+        reportAt(invalid(`${at}.subPathExpr`, subPathExpr, "subPathExpr and subPath are mutually exclusive")),
+      );
   }
   return causes;
 }

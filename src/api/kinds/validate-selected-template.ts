@@ -1,7 +1,7 @@
 /** Validates a workload's template, and the selector that must match its pods. */
 import type { LabelSelector } from "../meta/label-selector.ts";
 import { matchesLabelSelector } from "../selectors/label-selector.ts";
-import { type Cause, forbidden, invalid, notSupported } from "../validation/cause.ts";
+import { type Cause, forbidden, invalid, notSupported, reportAt } from "../validation/cause.ts";
 import { validateLabelSelector } from "../validation/label-selector.ts";
 import { validateLabelsAndAnnotations } from "../validation/object-meta.ts";
 import type { PodTemplateSpec } from "./pod-template.ts";
@@ -23,10 +23,12 @@ export function validateSelectedTemplate(
     causes.push(invalid("spec.selector", selector, `empty selector is invalid for ${word}`));
   else if (causes.length === 0 && !matchesLabelSelector(selector, template.metadata.labels))
     causes.push(
-      invalid(
-        `${templatePath}.metadata.labels`,
-        template.metadata.labels ?? {},
-        "`selector` does not match template `labels`",
+      reportAt(
+        invalid(
+          `${templatePath}.metadata.labels`,
+          template.metadata.labels ?? {},
+          "`selector` does not match template `labels`",
+        ),
       ),
     );
   return [...causes, ...validateLongRunningTemplate(template, ofPods)];

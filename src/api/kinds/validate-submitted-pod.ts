@@ -1,5 +1,5 @@
 /**
- * Rules for pods and templates that earlier releases did not have. They apply only to what a client submits: a stored
+ * Rules for pods and templates that stored ones may break. They apply only to what a client submits: a stored
  * template must still get its pods, and a static pod must go on running.
  */
 

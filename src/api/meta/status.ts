@@ -12,7 +12,6 @@ const statusCauseSchema = define(
   { reason: text, message: text, field: text },
   { field: "The path of the field at fault: `spec.containers[0].image`." },
 );
-export type StatusCause = z.infer<typeof statusCauseSchema>;
 
 const statusDetailsSchema = define(`${prefix}.StatusDetails`, "What a refusal is about.", {
   name: text,
@@ -33,3 +32,28 @@ export const apiStatusSchema = define(`${prefix}.Status`, "The outcome of a requ
   code: int32,
 });
 export type ApiStatus = z.infer<typeof apiStatusSchema>;
+
+const refusalCauseSchema = z.object({
+  ...statusCauseSchema.shape,
+  /** The manager that owns the field of a `FieldManagerConflict`. */
+  manager: text,
+  /** The mistake at its path in the manifest, if Kubernetes reports another one in `field`. */
+  inManifest: z.object({ field: z.string(), message: z.string() }).optional(),
+});
+export type StatusCause = z.infer<typeof refusalCauseSchema>;
+
+/** A `Status` with Bramble's additions: the facts that Kubernetes gives only in its messages. Other clients ignore them. */
+export const refusalStatusSchema = z.object({
+  ...apiStatusSchema.shape,
+  details: z
+    .object({
+      ...statusDetailsSchema.shape,
+      causes: z.array(refusalCauseSchema).optional(),
+      /** What no role allows. `namespace` is absent for a request about the whole fleet, and `resource` for another path. */
+      missingRight: z.object({ verb: z.string(), resource: text, path: text, namespace: text }).optional(),
+      /** Whether the voter is starting, or reaches no leader. An unreachable board gives the same status codes. */
+      isFleetUnavailable: z.boolean().optional(),
+    })
+    .optional(),
+});
+export type RefusalStatus = z.infer<typeof refusalStatusSchema>;

@@ -69,9 +69,9 @@ type List = (resource: string) => Promise<readonly PlainObject[]>;
 
 async function readNeedsOfWorkloads(list: List, going: readonly PlainObject[], applied: readonly PlainObject[]) {
   const isSame = (one: PlainObject) => (other: PlainObject) => one.metadata.uid === other.metadata.uid;
-  // Voters of earlier releases, and roles that were written for other clusters, lack this kind.
+  // Roles that were written for other clusters lack this kind.
   const boardJobs = list("boardjobs")
-    .catch(ignoreStatus(httpStatus.forbidden, httpStatus.notFound))
+    .catch(ignoreStatus(httpStatus.forbidden))
     .then((jobs = []) => jobs);
   const workloads = (await Promise.all([...workloadResources.map(list), boardJobs]))
     .flat()

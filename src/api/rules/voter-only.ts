@@ -1,6 +1,5 @@
 /**
- * A voter-only machine, such as a NAS, runs no pods and so has no Node. It describes itself in a ConfigMap instead, which
- * voters of every release store.
+ * A voter-only machine, such as a NAS, runs no pods and so has no Node. It describes itself in a ConfigMap instead.
  */
 import type { HealthRow } from "#lib/parts/fault.ts";
 import type { ConfigMap } from "../kinds/config-map.ts";

@@ -11,6 +11,7 @@ export type CauseReason =
   | "FieldValueTooLong"
   | "FieldValueTooMany"
   | "FieldValueTypeInvalid"
+  | "FieldUnknownOrDuplicate"
   | "FieldManagerConflict"
   | "DisruptionBudget"
   | "NamespaceTerminating";
@@ -27,23 +28,20 @@ export interface Cause extends StatusCause {
   readonly isTolerated?: true;
 }
 
-/** Marks causes as mere warnings. Use it for input that Kubernetes refuses but an earlier release handled sensibly. */
+/** Marks causes as mere warnings. Use it for input that Kubernetes refuses but Bramble handles sensibly. */
 export function markAsWarnings(causes: readonly Cause[]): Cause[] {
   return causes.map((cause) => ({ ...cause, isTolerated: true }));
 }
 
 /** Formats a cause for a `Status`: Kubernetes' path in `field`, and the exact path in the message, for kubectl. */
-export function statusCause({ reason, message, field, reportedField = field }: Cause): StatusCause {
-  return { reason, message: reportedField === field ? message : `${message} (at ${field})`, field: reportedField };
+export function statusCause({ reason, message, field, reportedField = field, manager }: Cause): StatusCause {
+  if (reportedField === field) return { reason, message, field, ...(manager !== undefined && { manager }) };
+  return { reason, message: `${message} (at ${field})`, field: reportedField, inManifest: { field, message } };
 }
 
-/** Reverses `statusCause`: splits its message into the field path in the manifest and the remaining text. */
-export function parseStatusCause({
-  field,
-  message,
-}: Pick<Cause, "field" | "message">): Pick<Cause, "field" | "message"> {
-  const [, text = message, place = field] = /^(.*) \(at ([a-z]+[.[][^"]*)\)$/is.exec(message) ?? [];
-  return { field: place, message: text };
+/** Fixes the path that is reported for a cause, where the usual rules for its field do not hold. */
+export function reportAt(cause: Cause, reportedField = cause.field): Cause {
+  return { ...cause, reportedField };
 }
 
 const shownCharactersMax = 256;

@@ -35,7 +35,7 @@ export function validateSubmittedMeta(meta: ObjectMeta): Cause[] {
 }
 
 /**
- * Checks submitted annotations by their size in UTF-8. Earlier releases counted characters, and controllers must still
+ * Checks submitted annotations by their size in UTF-8. Stored ones may be larger, and controllers must still
  * be able to copy what those have stored. So `validateLabelsAndAnnotations`, which applies to all writes, counts characters.
  */
 export function validateAnnotationBytes({ annotations }: TemplateMeta, path: string): Cause[] {

@@ -1,7 +1,7 @@
 /**
  * The store's records of administrators' and people's certificates, and their revocation.
  *
- * A single certificate is revoked by its key, as a removed board's is. Earlier releases recorded nothing, so a user can
+ * A single certificate is revoked by its key, as a removed board's is. A certificate may lack a record, so a user can
  * be revoked too: from then on, only recorded certificates of that user are valid. This rule needs no clock.
  *
  * An administrator's certificate is renewed for the same key, so a revocation also covers all its earlier and later ones.

@@ -38,6 +38,8 @@ function isRead({ method, url = "", headers }: IncomingMessage): boolean {
 
 async function refuse(response: ServerResponse): Promise<void> {
   response.setHeader("connection", "close");
-  const refusal = ApiError.serviceUnavailable("this voter is still starting; try again", retrySeconds);
+  const refusal = ApiError.serviceUnavailable("this voter is still starting; try again", retrySeconds).withDetails({
+    isFleetUnavailable: true,
+  });
   await sendReply(response.req, response, apiReply(refusal.code, refusal.toStatus()));
 }

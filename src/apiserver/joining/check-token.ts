@@ -41,7 +41,7 @@ export function checkToken(
     { group: "", plural: "secrets" },
     tokenSecretName(credential.id),
     value("usage-bramble-approval") === "true"
-      ? "this token only lets a board ask for approval, which needs release 0.9.0 or later on it, and makes no voter"
+      ? "this token only lets a board ask for approval, and makes no voter"
       : `this token does not admit a ${wanted}: make one that does with \`bramble token create\` on a voter`,
   );
 }

@@ -3,7 +3,6 @@ import { describe, expect, it } from "vitest";
 import { silentLogger } from "#lib/logger.ts";
 import { createCsrForKey, createKeyAndCsr } from "#platform/pki/board-key.ts";
 import { createFleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
-import { formerMembership } from "#protocol/operations-exchange.ts";
 import type { VoterId } from "#replication/ports.ts";
 import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { SingleVoterStore } from "#test/support/single-voter-store.ts";
@@ -57,7 +56,6 @@ describe("a voter that lost its disk", () => {
     expect(await reportMembership(options, caller, { voterId: former.id })).toMatchObject({
       isMember: false,
       hasMembership: true,
-      [formerMembership]: true,
     });
   });
 });

@@ -6,7 +6,6 @@ import { causesText } from "#api/validation/cause.ts";
 import { hostOf } from "#lib/endpoint.ts";
 import type { JoinAnswer } from "#protocol/join-exchange.ts";
 import {
-  formerMembership,
   type RejoinRequest,
   rejoinRequestSchema,
   type Standing,
@@ -96,14 +95,11 @@ export async function reportMembership(
   const own = store.members.filter((member) => member.node === node);
   const isInvited = (await store.reader.get(invitationKey(node))) !== undefined;
   const timeMs = trustedNowMs?.();
-  const hasMembership = own.length > 0 || isInvited;
-  const answer = {
+  return {
     isMember: own.some(({ id }) => id === parsed.value.voterId),
-    hasMembership,
-    [formerMembership]: hasMembership,
+    hasMembership: own.length > 0 || isInvited,
     ...(timeMs !== undefined && { timeMs }),
   };
-  return answer;
 }
 
 /** Refuses a board whose name another board has now, and one that was neither a voter nor invited. */

@@ -42,7 +42,7 @@ export async function removeBoard(options: RemoveBoardOptions, body: unknown): P
     throw ApiError.conflict(
       nodeResource,
       node,
-      `the fleet has no record of its key, as it was founded by an older release: run \`bramble leave --keep-data --yes\` on that board, or, if it is lost, \`bramble delete node ${node}\` here`,
+      `the fleet has no record of its key: run \`bramble leave --keep-data --yes\` on that board, or, if it is lost, \`bramble delete node ${node}\` here`,
     );
   }
   return revokeBoard(options, node, parseBoardRecord(record.value).publicKeySha256);

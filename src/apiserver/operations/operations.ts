@@ -22,7 +22,7 @@ import {
   votersPath,
 } from "#protocol/operations-exchange.ts";
 import { boardListPath, type ListedBoard } from "#protocol/telemetry/board-list.ts";
-import { encodeOverview, type Overview, overviewOfNamespace, overviewPath } from "#protocol/telemetry/overview.ts";
+import { type Overview, overviewOfNamespace, overviewPath } from "#protocol/telemetry/overview.ts";
 import type { ApiPlugin, OperationSources, ShareRequest, ShareRoute } from "../api-plugin.ts";
 import { listCertificates, revokeCertificates } from "../authentication/certificate-records.ts";
 import type { Peer } from "../authentication/client-certificates.ts";
@@ -115,8 +115,7 @@ export function createOperations(options: OperationsOptions): Operations {
     {
       method: "GET",
       path: overviewPath,
-      answer: async (_, { namespace }) =>
-        encodeOverview(overviewOfNamespace(await options.overview(undefined), namespace)),
+      answer: async (_, { namespace }) => overviewOfNamespace(await options.overview(undefined), namespace),
     },
     ...options.plugins.flatMap(({ shareRoutes = [] }) => shareRoutes),
   ];
@@ -132,7 +131,7 @@ export function createOperations(options: OperationsOptions): Operations {
     async answer({ method, path, body, isAdministrator, board, certificate }) {
       const asked = `${method} ${path}`;
       if (asked === `GET ${overviewPath}`)
-        return json(encodeOverview(await options.overview(isAdministrator ? undefined : board?.node)));
+        return json(await options.overview(isAdministrator ? undefined : board?.node));
       if (asked === `GET ${boardListPath}`)
         return json({ boards: await options.listBoards(isAdministrator ? undefined : board?.node) });
       const boardAction = Object.hasOwn(boards, asked) ? boards[asked] : undefined;

@@ -148,11 +148,8 @@ async function requireLeader({ store, apiPort }: VoterOperationsOptions): Promis
   await store.readBarrier();
   if (store.leadership.role === "leader") return;
   const leader = findLeader(store);
-  throw ApiError.serviceUnavailable(
-    leader === undefined
-      ? "the fleet has no leader at the moment; try again"
-      : `ask the leader at ${apiAddress(leader, apiPort)}`,
-  );
+  if (leader === undefined) throw new NoLeaderError("the fleet has no leader at the moment; try again");
+  throw ApiError.serviceUnavailable(`ask the leader at ${apiAddress(leader, apiPort)}`);
 }
 
 function findLeader({ leadership, members, self }: ReplicatedStore & VoterOperations): Member | undefined {

@@ -1,5 +1,5 @@
 import { afterAll, beforeEach, expect, it } from "vitest";
-import { type BoardCounters, boardUsageSchema } from "#protocol/board-usage.ts";
+import type { BoardCounters } from "#protocol/board-usage.ts";
 import { StreamFleet } from "#test/support/apiserver/streams/stream-fleet.ts";
 
 const fleet = await StreamFleet.open();
@@ -95,12 +95,7 @@ it("gives the kubelet's summary", async () => {
   });
 });
 
-it("says so if the board has an earlier release, or is away", async () => {
-  fleet.board.usage = boardUsageSchema.parse(counters);
-  expect((await ask("/metrics/cadvisor")).json).toMatchObject({
-    code: 501,
-    message: expect.stringContaining("earlier release"),
-  });
+it("says so if the board is away", async () => {
   fleet.board.unplug("b1 is offline");
   expect((await ask("/metrics/cadvisor")).json).toMatchObject({ code: 503, message: "b1 is offline" });
 });

@@ -11,7 +11,6 @@ import { metricsContentType, renderMetrics } from "#lib/render-metrics.ts";
 import type { BoardStreams } from "#protocol/board-stream.ts";
 import { type BoardCounters, boardCountersSchema } from "#protocol/board-usage.ts";
 import { apiReply, type HttpReply } from "../http/send-reply.ts";
-import { statusError } from "../streams/board-refusal.ts";
 import { queryBoard } from "../streams/read-answer.ts";
 
 type KubeletPath = "/metrics/cadvisor" | "/metrics/resource" | "/stats/summary";
@@ -25,7 +24,7 @@ interface Measured {
   readonly startedMs?: number | undefined;
 }
 
-/** Throws `ApiError`: 503 or 504 if the board is away, 501 if it has an earlier release. */
+/** Throws `ApiError`: 503 or 504 if the board is away. */
 export async function serveKubeletUsage(
   boards: BoardStreams,
   node: Node,
@@ -34,13 +33,7 @@ export async function serveKubeletUsage(
 ): Promise<HttpReply> {
   const { name } = node.metadata;
   const answer = await queryBoard(boards, name, { type: "usage", withCounters: true }, { signal });
-  const { data: counters } = boardCountersSchema.safeParse(JSON.parse(answer.toString()));
-  if (counters === undefined)
-    throw statusError(
-      501,
-      "NotImplemented",
-      `${name} has no ${path}, because it or its voter has an earlier release: see \`bramble boards list\`, and upgrade it`,
-    );
+  const counters = boardCountersSchema.parse(JSON.parse(answer.toString()));
   if (path === "/stats/summary") return apiReply(200, buildSummary(name, counters));
   const families = path === "/metrics/cadvisor" ? cadvisorFamilies(node, counters) : resourceFamilies(counters);
   const body = Buffer.from(renderMetrics(families, counters.measuredMs));

@@ -26,13 +26,15 @@ export function parseSubmitted(request: VerbRequest, body: unknown): ApiObject {
   );
   const validation = fieldValidation(request);
   const faults = validation === "Ignore" ? [] : findFieldProblems(request, body);
+  const texts = faults.map(({ message }) => message);
   if (validation === "Strict" && faults.length > 0) {
     const { kind, version } = request.resource;
     throw ApiError.badRequest(
-      `${kind} in version "${version}" cannot be handled as a ${kind}: strict decoding error: ${faults.join(", ")}`,
+      `${kind} in version "${version}" cannot be handled as a ${kind}: strict decoding error: ${texts.join(", ")}`,
+      faults,
     );
   }
-  for (const text of [...faults, ...(request.resource.warnings?.(object) ?? [])]) request.warn(text);
+  for (const text of [...texts, ...(request.resource.warnings?.(object) ?? [])]) request.warn(text);
   return object;
 }
 
@@ -46,11 +48,12 @@ function fieldValidation({ query, duplicateFields }: VerbRequest): FieldValidati
 }
 
 /** Lists unknown and duplicate fields. A field that is both is reported only as unknown. */
-function findFieldProblems({ resource, duplicateFields = [] }: VerbRequest, body: unknown): string[] {
+function findFieldProblems({ resource, duplicateFields = [] }: VerbRequest, body: unknown): Cause[] {
   const unknown = unknownFields(resource.schema, body);
   const isUnknown = (path: string) => unknown.some((other) => path === other || path.startsWith(`${other}.`));
   const known = duplicateFields.filter(({ path }) => path === undefined || !isUnknown(path));
-  return [...unknown.map((path) => `unknown field "${path}"`), ...known.map(({ message }) => message)];
+  const all = [...unknown.map((path) => ({ path, message: `unknown field "${path}"` })), ...known];
+  return all.map(({ path = "", message }) => ({ reason: "FieldUnknownOrDuplicate", field: path, message }));
 }
 
 /** Throws `ApiError` (400) if the body's name or namespace differs from the path's. */
@@ -95,7 +98,7 @@ export function withoutClientZeros(
   return isLeft ? object : withoutZeros(resource.schema, object, current);
 }
 
-/** Validates by the rules that earlier releases did not have. Objects that controllers write are exempt. */
+/** Validates by the rules that stored objects may break. Objects that controllers write are exempt. */
 export function validateByNewerRules(
   { resource, fence, subresource }: VerbRequest,
   object: ApiObject,

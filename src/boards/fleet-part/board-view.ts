@@ -1,4 +1,4 @@
-/** Which entries of the fleet part a board gets, and in which form. */
+/** Which entries of the fleet part a board gets. */
 
 /** The topics of an entry that only some boards can use: those that want any of them. Undefined if all get it. */
 export type Audience = readonly string[] | undefined;
@@ -6,12 +6,8 @@ export type Audience = readonly string[] | undefined;
 export interface BoardView {
   /** Equal for equal views, so that their boards share one encoding of each message. */
   readonly id: string;
-  readonly takesPatches: boolean;
   has(audience: Audience): boolean;
 }
-
-/** The view of a board of an earlier release, which gets every entry, whole. */
-export const wholeView: BoardView = { id: "*", takesPatches: false, has: () => true };
 
 /** A topic stays for this long after its last use: a pod that ends still needs its peers, and so will its successor. */
 const lingerMs = 600_000;
@@ -43,7 +39,6 @@ function viewOf(wanted: Iterable<string>): BoardView {
   const topics = new Set(wanted);
   return {
     id: Array.from(topics).sort().join(" "),
-    takesPatches: true,
     has: (audience) => audience === undefined || audience.some((topic) => topics.has(topic)),
   };
 }

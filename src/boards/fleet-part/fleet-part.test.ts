@@ -3,8 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { SliceObject } from "#protocol/board-link.ts";
 import { FleetDigest } from "#protocol/fleet-digest.ts";
 import { fleetMessageBytesMax } from "#protocol/fleet-part.ts";
-import { FleetWires, type WiredBoard, type WiredVoter } from "#test/support/boards/fleet-wires.ts";
-import { wholeView } from "./board-view.ts";
+import { FleetWires, type WiredBoard, type WiredVoter, wholeView } from "#test/support/boards/fleet-wires.ts";
 
 const entry = (kind: string, name: string, version: number, size = 0): SliceObject => ({
   apiVersion: "v1",

@@ -2,7 +2,7 @@
 import type { Clock } from "#lib/clock.ts";
 import type { BoardLinks, FleetHeld } from "#protocol/board-link.ts";
 import type { FleetMessage, FleetQuestion } from "#protocol/fleet-part.ts";
-import { type BoardView, WantedTopics, wholeView } from "./board-view.ts";
+import { type BoardView, WantedTopics } from "./board-view.ts";
 import { encodeJson } from "./fleet-entries.ts";
 import type { FleetStream, SentState } from "./fleet-stream.ts";
 import { FlushTimer } from "./flush-timer.ts";
@@ -14,8 +14,7 @@ const gatherMeteredMs = 60_000;
 interface Follower {
   readonly ended: AbortController;
   readonly isMetered: boolean;
-  /** Undefined for a board of an earlier release, which gets everything. */
-  readonly topics: WantedTopics | undefined;
+  readonly topics: WantedTopics;
   /** Whether the board's pods may have changed since its topics were computed. */
   areTopicsDue: boolean;
   /** Undefined until the board's `hello` is answered. */
@@ -57,7 +56,7 @@ export class FleetSender {
 
   /** Starts sending to a board that has sent `hello` or has missed a message. */
   startSession(board: string, held: FleetHeld): void {
-    const topics = held.takesPatches === true ? (this.#followers.get(board)?.topics ?? new WantedTopics()) : undefined;
+    const topics = this.#followers.get(board)?.topics ?? new WantedTopics();
     this.endSession(board);
     const follower: Follower = {
       ended: new AbortController(),
@@ -169,7 +168,6 @@ export class FleetSender {
 
   #viewOf(board: string, follower: Follower): BoardView {
     const { stream, topicsOf, clock } = this.#options;
-    if (follower.topics === undefined) return wholeView;
     if (follower.areTopicsDue && stream.hasAudiences) {
       follower.areTopicsDue = false;
       follower.topics.set(topicsOf(board), clock.monotonicMs());

@@ -116,7 +116,7 @@ export class FleetStream {
       const stored = this.#entries.get(key);
       const entry = stored !== undefined && view.has(stored.audience) ? stored : undefined;
       if (entry === undefined && !had) continue;
-      const canPatch = had && view.takesPatches && addresses !== undefined && entry && isPatchable(entry.object);
+      const canPatch = had && addresses !== undefined && entry && isPatchable(entry.object);
       const patch = canPatch ? buildPatch(key, entry.object, new Set(addresses)) : undefined;
       const size = patch === undefined ? (entry?.bytes ?? key.length) : encodeJson(patch).length;
       if (bytes > 0 && bytes + size > fleetMessageBytesMax) close({ sequence: reached });

@@ -7,8 +7,8 @@ import { SharedInformers } from "#client/shared-informers.ts";
 import { silentLogger } from "#lib/logger.ts";
 import { seededRandom } from "#lib/random.ts";
 import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { wholeView } from "#test/support/boards/fleet-wires.ts";
 import { makeService } from "#test/support/client/objects.ts";
-import { wholeView } from "./board-view.ts";
 import { FleetStream } from "./fleet-stream.ts";
 import { feedFromInformers } from "./informed-stream.ts";
 

@@ -10,9 +10,9 @@ import { silentLogger } from "#lib/logger.ts";
 import { seededRandom } from "#lib/random.ts";
 import { policyPeerKind } from "#protocol/policy-peer.ts";
 import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { wholeView } from "#test/support/boards/fleet-wires.ts";
 import { makeNode, makePod, makePolicy } from "#test/support/client/objects.ts";
 import { eventually } from "#test/support/lib/eventually.ts";
-import { wholeView } from "./board-view.ts";
 import { FleetStream } from "./fleet-stream.ts";
 import { feedFromInformers } from "./informed-stream.ts";
 

@@ -73,14 +73,6 @@ describe("a large EndpointSlice", () => {
     expect(board.objects.get(key)).toEqual(oneEnding);
   });
 
-  it("goes whole to a board of 0.8.0", async () => {
-    const { wires, voter } = await connectBoard(slice(allReady(100)), { isReleased: true });
-    voter.put(oneEnding);
-    await wires.pass();
-    expect(wires.sent).toMatchObject([{ upserts: [oneEnding] }]);
-    expect(wires.sent[0]).not.toHaveProperty("patches");
-  });
-
   it.each([
     ["an address", (text: string) => text.replace("10.42.99.2", "10.42.98.2")],
     ["the slice's name", (text: string) => text.replace("web-1", "web-2")],
@@ -147,13 +139,6 @@ describe("an entry with an audience", () => {
     await wires.pass();
     expect(Array.from(board.held.keys())).toEqual([key]);
     expect(wires.sent).toHaveLength(3);
-  });
-
-  it("goes to every board of 0.8.0", async () => {
-    const { wires, voter, board } = await connectBoard(slice([]), { isReleased: true });
-    voter.putFor([], peer("db"));
-    await wires.pass();
-    expect(board.held.get("PolicyPeer default/db")).toBe("1");
   });
 
   it("costs other boards nothing, however often it changes", async () => {

@@ -31,7 +31,7 @@ export interface PresenceChannel {
 const board = z.string().max(253);
 const presenceSchema = z.object({
   boards: z.array(board).max(100_000),
-  /** How long each unresponsive board has not answered. Absent if there is none, and in reports of older releases. */
+  /** How long each unresponsive board has not answered. Absent if there is none. */
   silentForMs: z.record(board, z.number().nonnegative()).optional(),
 });
 

@@ -61,10 +61,8 @@ export function planNodeReport(
   const conditions = mergeConditions(current.status.conditions, status.conditions)?.toSorted(
     (one, other) => Number(one.type === "Ready") - Number(other.type === "Ready"),
   );
-  // A board that has gone back to an earlier release declares no features, and must not keep those of the later one.
-  const { declaredFeatures: _, ...lasting } = current.status;
   const nextStatus = {
-    ...lasting,
+    ...current.status,
     ...withAdvertisedResources(status, current.status.capacity, hooks),
     ...(conditions && { conditions }),
   };

@@ -1,6 +1,5 @@
 /** Provides the objects for slices from informers, and reports which boards each change concerns. */
 
-import { findCondition } from "#api/meta/condition.ts";
 import { configMapResource } from "#api/kinds/config-map.ts";
 import { namespaceResource } from "#api/kinds/namespace.ts";
 import { networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
@@ -9,6 +8,7 @@ import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/pers
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { secretResource } from "#api/kinds/secret.ts";
+import { findCondition } from "#api/meta/condition.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { type ReferencedKind, referencesOf } from "#api/pod-references.ts";
 import { boardsToReclaim } from "#api/rules/volumes/reclaiming.ts";
@@ -70,7 +70,8 @@ export function informerSource(
     touch(podsByReference.get(referenceKey(kind, namespace, name)).flatMap(byNodeName));
   const touchNamespace = (namespace = "") => touch(podsByNamespace.get(namespace).flatMap(byNodeName));
   let peers: Peers | undefined;
-  const isOffline = (node: string) => findCondition(nodes.cache.get(node)?.status.conditions, "Ready")?.status === "Unknown";
+  const isOffline = (node: string) =>
+    findCondition(nodes.cache.get(node)?.status.conditions, "Ready")?.status === "Unknown";
   const relayVoters = () => voters().map((voter) => ({ ...voter, isOffline: isOffline(voter.node) }));
   let knownVoters: readonly FleetVoter[] = [];
   const touchIfVotersDiffer = () => {

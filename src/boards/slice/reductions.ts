@@ -1,6 +1,5 @@
 /** Reduces objects to the fields that boards need. Their versions change only when these fields do. */
 
-import { abilitiesOfVoter } from "#previous-release/contract/announced-abilities.ts";
 import { lanAnnotation, siteLabel } from "#api/board-labels.ts";
 import { placeLengthMax } from "#api/board-place.ts";
 import type { Namespace } from "#api/kinds/namespace.ts";
@@ -18,6 +17,7 @@ import {
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { sameJson } from "#lib/same-json.ts";
+import { abilitiesOfVoter } from "#previous-release/contract/announced-abilities.ts";
 import type { SliceObject } from "#protocol/board-link.ts";
 import type { FormerVoters } from "#protocol/recovery-exchange.ts";
 
@@ -77,8 +77,7 @@ export function peerNode(node: Node): SliceObject {
       if (value !== undefined) annotations[name] = value;
     }
     const place = node.metadata.annotations?.[placeAnnotation];
-    if (place !== undefined && place.length <= placeLengthMax)
-      annotations[placeAnnotation] = place;
+    if (place !== undefined && place.length <= placeLengthMax) annotations[placeAnnotation] = place;
     const addresses = node.status.addresses?.filter(({ type }) => type === "InternalIP") ?? [];
     const { podCIDR } = node.spec;
     const site = node.metadata.labels?.[siteLabel];

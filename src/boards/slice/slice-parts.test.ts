@@ -35,7 +35,6 @@ describe("a slice that is larger than many brokers take", () => {
   let board: SimulatedBoard;
   let sender: SliceSender;
   let map: ConfigMap;
-  let isOldBoard = false;
 
   const change = (version: string, text = words) => {
     const metadata = { name: "large", namespace: "default", resourceVersion: version };
@@ -46,7 +45,6 @@ describe("a slice that is larger than many brokers take", () => {
   const held = () => board.slice.get("ConfigMap default/large");
 
   beforeEach(() => {
-    isOldBoard = false;
     clock = new VirtualClock();
     socket = new LossySocket();
     const environment = { clock, random: seededRandom(1), log: silentLogger };
@@ -67,10 +65,8 @@ describe("a slice that is larger than many brokers take", () => {
     sender = new SliceSender({ links: socket, source, refresh: async () => {}, ...environment });
     socket.onMessage((node, kind: UpKind, payload) => {
       const body: unknown = JSON.parse(new TextDecoder().decode(payload));
-      if (kind === "hello") {
-        const { takesParts: _, ...older } = helloSchema.parse(body);
-        sender.startSession(node, isOldBoard ? older : helloSchema.parse(body));
-      } else if (kind === "part") sender.answerPart(node, partQuestionSchema.parse(body));
+      if (kind === "hello") sender.startSession(node, helloSchema.parse(body));
+      else if (kind === "part") sender.answerPart(node, partQuestionSchema.parse(body));
     });
     change("1");
   });
@@ -108,12 +104,5 @@ describe("a slice that is larger than many brokers take", () => {
       clock.advance(1_000);
       return held()?.metadata.resourceVersion === "2";
     });
-  });
-
-  it("comes whole to an older board", async () => {
-    isOldBoard = true;
-    board.cable.plugInto(socket);
-    await eventually("it came", () => held() !== undefined);
-    expect(socket.kinds).toEqual(["slice"]);
   });
 });

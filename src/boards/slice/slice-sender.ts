@@ -20,7 +20,6 @@ const waitForLeader = { delayMsMin: 200, delayMsMax: 5000 };
 interface Session {
   readonly id: string;
   readonly ended: AbortController;
-  readonly takesParts: boolean;
   /** The state last sent to the board; undefined until its `hello` message is answered. */
   sent: SentSlice | undefined;
   /** Whether changes of other Nodes are to be sent now. They are batched, so that a joining board causes one round only. */
@@ -66,7 +65,6 @@ export class SliceSender {
     const session: Session = {
       id: hello.session,
       ended: new AbortController(),
-      takesParts: hello.takesParts === true,
       sent: undefined,
       arePeersDue: false,
       isTimeDue: false,
@@ -185,7 +183,7 @@ export class SliceSender {
 
   #send(board: string, session: Session, message: Pieces): void {
     const { links, clock } = this.#options;
-    if (partCount(message) === 1 || !session.takesParts) {
+    if (partCount(message) === 1) {
       links.send(board, "slice", Buffer.concat(message));
       return;
     }

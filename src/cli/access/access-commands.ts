@@ -43,9 +43,8 @@ export function addAccessCommands(program: Command, actions: CliActions, io: Cli
 
 async function surveyAccess(api: ApiTransport, io: CliContext): Promise<Survey> {
   const send = createSender(api);
-  const certificates = (await fetchCertificates(send))?.certificates;
-  if (certificates === undefined) io.err("warning: this voter's release lists no certificates: upgrade all voters\n");
-  return readAccessState(send, certificates ?? [], io.nowMs());
+  const { certificates } = await fetchCertificates(send);
+  return readAccessState(send, certificates, io.nowMs());
 }
 
 async function showAccess({ api }: FleetConnection, output: OutputFormat, io: CliContext): Promise<void> {

@@ -13,8 +13,8 @@ function answering(status: number | undefined, body: object = {}): ApiTransport 
   };
 }
 
-it("names the voters that are off, cut off, or of an earlier release", async () => {
-  const statuses = [200, 404, 503, undefined];
+it("names the voters that are off or cut off", async () => {
+  const statuses = [200, 200, 503, undefined];
   const voters = statuses.map((_, n) => ({
     id: `b${n}`,
     node: `b${n}`,
@@ -25,7 +25,6 @@ it("names the voters that are off, cut off, or of an earlier release", async () 
   const api = answering(200, { fleet: "home", term: 1, voters, invited: [] });
   const fleet = connectionTo(api, { at: (server) => answering(statuses[Number.parseInt(server, 10)]) });
   expect(await findVoterWarnings(fleet)).toEqual([
-    expect.stringContaining("b1 runs an earlier release"),
     expect.stringContaining("b2 did not answer"),
     expect.stringContaining("b3 did not answer"),
   ]);

@@ -7,7 +7,7 @@ import { fetchVoters } from "../voter-commands.ts";
 /** The timeout for each voter's response. It is short, because the revocation waits for this check. */
 const answerMsMax = 3_000;
 
-/** Returns a warning for each voter that is cut off, or runs an earlier release. */
+/** Returns a warning for each voter that is cut off. */
 export async function findVoterWarnings(fleet: FleetConnection): Promise<readonly string[]> {
   const { voters } = await fetchVoters(fleet.api);
   const port = fleet.server.split(":").at(-1);
@@ -18,9 +18,7 @@ export async function findVoterWarnings(fleet: FleetConnection): Promise<readonl
       .request({ method: "GET", path: certificatesPath }, AbortSignal.timeout(answerMsMax))
       .catch(() => undefined);
     if (reply?.status === 200) return [];
-    return reply?.status === 404
-      ? `${node} runs an earlier release, which accepts unlisted certificates and keeps a revoked token's connections open: upgrade it`
-      : `${node} did not answer. If it is cut off from the other voters, it accepts the credential until it is back`;
+    return `${node} did not answer. If it is cut off from the other voters, it accepts the credential until it is back`;
   });
   return (await Promise.all(warnings)).flat();
 }

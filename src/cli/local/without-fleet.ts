@@ -6,14 +6,8 @@ import type { CliActions, CliContext } from "../cli-actions.ts";
 import type { PlaceFlags } from "../objects/object-options.ts";
 import { LocalSession } from "./local-session.ts";
 
-/**
- * Matches the errors of a voter that has no majority or is still starting. The status code is not enough: an
- * unreachable board or aggregated API gives the same codes.
- */
-const votersMissing = /no leader|majority|no answer from the fleet|voter is still starting/;
-
 function isFleetUnreachable(error: unknown): boolean {
-  if (error instanceof ApiError) return [503, 504].includes(error.code) && votersMissing.test(error.message);
+  if (error instanceof ApiError) return error.details?.isFleetUnavailable === true;
   return error instanceof FleetUnreachableError || (error instanceof Error && isFleetUnreachable(error.cause));
 }
 

@@ -92,7 +92,7 @@ async function bramble(line: string) {
     watch: (...request) => real.watch(...request),
     request: async (request) =>
       request.path === overviewPath
-        ? { status: 200, body: { applications: [], attention: [] } }
+        ? { status: 200, body: { applications: [], attention: [], claims: [] } }
         : real.request(request),
   };
   const actions: Partial<CliActions> = {

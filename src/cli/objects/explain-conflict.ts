@@ -9,10 +9,9 @@ const dashboardManager = "bramble-dashboard";
 
 export function explainConflict(error: ApiError, live: PlainObject | undefined, manifest: PlainObject): string {
   const causes = error.details?.causes ?? [];
-  const sentences = causes.flatMap(({ field = "", message = "" }) => {
-    const [, manager] = /^conflict with "([^"]+)"/.exec(message) ?? [];
-    return (manager && live && describeChange(field, manager, live, manifest)) || [];
-  });
+  const sentences = causes.flatMap(
+    ({ field = "", manager }) => (manager && live && describeChange(field, manager, live, manifest)) || [],
+  );
   if (sentences.length === 0 || sentences.length < causes.length)
     return `${error.message}; take the fields over with --force-conflicts, or leave them out of the manifest`;
   const changes = toOneLine(sentences.join("; "), 2_000);

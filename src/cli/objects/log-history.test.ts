@@ -103,9 +103,7 @@ it("prints what there is, and names what is missing", async () => {
     missing: ["shed"],
   });
   expect([code, out]).toEqual([0, "a é 2\n"]);
-  expect(err).toBe(
-    'warning: logs on shed are missing: offline, or of an earlier release\nwarning: pods "a" not found\n',
-  );
+  expect(err).toBe('warning: logs on shed are missing: the board does not answer\nwarning: pods "a" not found\n');
 });
 
 it("prints the others before it waits for slow boards, and tells which stay silent", async () => {

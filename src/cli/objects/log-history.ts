@@ -74,8 +74,7 @@ async function listRuns(session: ObjectSession, words: readonly string[], flags:
   const isChosen = flags.onBoards ?? (() => true);
   const slow = new Set(answers.flatMap((answer) => answer.slow ?? []).filter(isChosen));
   const missing = new Set(answers.flatMap((answer) => answer.missing).filter(isChosen)).difference(slow);
-  if (missing.size > 0)
-    io.err(`warning: logs on ${[...missing].join(", ")} are missing: offline, or of an earlier release\n`);
+  if (missing.size > 0) io.err(`warning: logs on ${[...missing].join(", ")} are missing: the board does not answer\n`);
   if (answers.some(({ isCut }) => isCut))
     io.err(`warning: these are the last ${runsMax} runs: choose earlier ones with --until\n`);
   const runs = answers

@@ -44,7 +44,14 @@ beforeEach(async () => {
   await deploy("wiki", "db", { project: "wiki" });
 });
 
-const entry = { resource: "deployments", verdict: { state: "Running" }, ready: 1, desired: 1, addresses: [] };
+const entry = {
+  resource: "deployments",
+  verdict: { state: "Running" },
+  ready: 1,
+  desired: 1,
+  addresses: [],
+  offlineBoards: [],
+};
 const problem = { id: "a", severity: "warning", advice: "Read its log.", since: "2026-01-01T00:00:00Z" };
 const overview = {
   applications: [
@@ -52,6 +59,7 @@ const overview = {
     { ...entry, namespace: "wiki", name: "db" },
     { ...entry, namespace: "wiki", name: "web" },
   ],
+  claims: [],
   attention: [{ ...problem, title: "db crashes", namespace: "wiki", application: { ...entry, name: "db" } }],
 };
 const storedRun = { node: "b1", pod: "gone-1", container: "web", run: "1", startMs: 0 };

@@ -40,7 +40,7 @@ export function retryInNamespace(api: ApiTransport, namespace: string): ApiTrans
   };
 }
 
-/** Whether the API has no namespace-limited form of the request. Older voters answer 404 without an object name. */
+/** Whether the API has no namespace-limited form of the request. A missing object has a name in its 404. */
 function isUnsupportedPath({ status, body }: ApiReply): boolean {
   return status === 405 || (status === 404 && ApiError.fromReply(status, body).details?.name === undefined);
 }

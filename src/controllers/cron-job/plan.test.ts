@@ -186,7 +186,7 @@ describe("a CronJob and the clock", () => {
   it("shows a long wait for the date, also under a new leader, until the date is known", () => {
     const plan = (cronJob: ReturnType<typeof cron>, ranMs: number, nowMs?: number) =>
       planCronJob({ ...fleet, cronJob, jobs: [], pods: [], nowMs, ranMs });
-    const status = { skippedRuns: { count: 0, because: "the fleet does not know the date" } };
+    const status = { skippedRuns: { count: 0, because: "the fleet does not know the date", awaits: "Date" as const } };
     expect(plan(cron(), 10 * 60_000).type).toBe("rest");
     expect(plan(cron(), 11 * 60_000)).toEqual({ type: "record", status });
     expect(plan({ ...cron(), status }, 0).type).toBe("rest");

@@ -1,5 +1,5 @@
 /** Decides the next step of a CronJob. Pure: the same snapshot always yields the same step. */
-import { type CronJob, unknownDateCause } from "#api/kinds/batch/cron-job.ts";
+import type { CronJob } from "#api/kinds/batch/cron-job.ts";
 import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
 import type { Job } from "#api/kinds/batch/job.ts";
 import { parseTime } from "#api/meta/time.ts";
@@ -48,8 +48,8 @@ export function planCronJob(snapshot: CronJobSnapshot): CronJobStep {
   const waits = findWaits(snapshot);
   // First of all: the status could not list thousands of Jobs.
   if (waits.pile.length > 0) return planPileRemoval(cronJob, waits);
-  const because = cronJob.spec.suspend ? undefined : waits.because;
-  const skipped = isStoppedByDate(snapshot) ? awaitDate(cronJob.status) : keepSkippedRuns(cronJob.status, because);
+  const hindrance = cronJob.spec.suspend ? undefined : waits.hindrance;
+  const skipped = isStoppedByDate(snapshot) ? awaitDate(cronJob.status) : keepSkippedRuns(cronJob.status, hindrance);
   const status = { ...nextStatus(cronJob, jobs, nowMs), ...skipped };
   if (!sameJson(status, cronJob.status)) return { type: "record", status };
   const surplus = jobsBeyondHistoryLimit(cronJob, jobs, nowMs);
@@ -68,18 +68,18 @@ export function planCronJob(snapshot: CronJobSnapshot): CronJobStep {
 
 function isStoppedByDate({ cronJob: { spec, status }, nowMs, ranMs = 0 }: CronJobSnapshot): boolean {
   if (nowMs !== undefined || spec.suspend) return false;
-  return ranMs >= dateWaitMsMax || status.skippedRuns?.because === unknownDateCause;
+  return ranMs >= dateWaitMsMax || status.skippedRuns?.awaits === "Date";
 }
 
 function planPileRemoval(
   { status }: CronJob,
-  { pile, because = "an earlier run has not started" }: Waits,
+  { pile, hindrance = { because: "an earlier run has not started", awaits: "Start" } }: Waits,
 ): CronJobStep {
   const jobs = pile.slice(-pileJobsMax);
   const uids = new Set(jobs.map(({ metadata }) => metadata.uid));
   const active = status.active?.filter(({ uid }) => !uids.has(uid)) ?? [];
   const lastMs = Math.max(...jobs.map((job) => scheduledTimeMs(job) ?? 0));
-  return { type: "skip", jobs, status: withSkippedRuns({ ...status, active }, jobs.length, lastMs, because) };
+  return { type: "skip", jobs, status: withSkippedRuns({ ...status, active }, jobs.length, lastMs, hindrance) };
 }
 
 function planStart({ cronJob, jobs, timeZones }: CronJobSnapshot, waits: Waits, nowMs: number): CronJobStep {
@@ -108,11 +108,11 @@ function planStart({ cronJob, jobs, timeZones }: CronJobSnapshot, waits: Waits, 
     const { latestMs: missedMs } = pastRuns(schedule, timeZone, lastMs, Math.min(openMs, nowMs));
     return untilNext(missedMs === undefined ? undefined : missedScheduleEvent(missedMs));
   }
-  if (waits.because !== undefined) {
+  if (waits.hindrance !== undefined) {
     const lateMsMax = Math.min(nextMs - latestMs, (startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000);
     const leftMs = latestMs + Math.min(startWaitMsMax, lateMsMax / 2) - nowMs;
     if (leftMs > 0) return waitStep(Math.min(recheckMsMax, leftMs));
-    return { type: "skip", jobs: [], status: withSkippedRuns(cronJob.status, 1, latestMs, waits.because) };
+    return { type: "skip", jobs: [], status: withSkippedRuns(cronJob.status, 1, latestMs, waits.hindrance) };
   }
   if (waits.outdated.length > 0) return { type: "remove", jobs: waits.outdated };
   const active = jobs.filter((job) => isActive(job) && scheduledTimeMs(job) !== undefined);

@@ -7,6 +7,7 @@ import { controllerOf } from "#api/meta/owner.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { isManagedElsewhere } from "../job/plan.ts";
 import { isActive, scheduledTimeMs } from "./owned-jobs.ts";
+import type { Hindrance } from "./skipped-runs.ts";
 
 export interface RunFacts {
   readonly cronJob: CronJob;
@@ -19,8 +20,8 @@ export interface RunFacts {
 
 export interface Waits {
   /** Why no further run may start; undefined if one may. */
-  readonly because: string | undefined;
-  /** Runs that have never started and wait behind an older one, the newest first. Earlier releases made such piles. */
+  readonly hindrance: Hindrance | undefined;
+  /** Runs that have never started and wait behind an older one, the newest first. They would all start together. */
   readonly pile: readonly Job[];
   /** Runs that have never started, and whose template has changed since. The next run takes their place. */
   readonly outdated: readonly Job[];
@@ -46,7 +47,7 @@ export function findWaits(facts: RunFacts): Waits {
   const { cronJob, jobs, pods, isAway } = facts;
   const { concurrencyPolicy, jobTemplate } = cronJob.spec;
   // Such Jobs are meant to wait, in the queue of another program.
-  if (jobTemplate.spec.suspend === true) return { because: undefined, pile: [], outdated: [] };
+  if (jobTemplate.spec.suspend === true) return { hindrance: undefined, pile: [], outdated: [] };
   const podsByJob = Map.groupBy(pods, (pod) => controllerOf(pod)?.uid);
   const runs = jobs
     .filter((job) => isActive(job) && scheduledTimeMs(job) !== undefined)
@@ -61,7 +62,9 @@ export function findWaits(facts: RunFacts): Waits {
   const wait = newest === undefined || isOutdated(newest.job) ? undefined : findWait(newest.job, newest.own, isAway);
   const isBlocking = wait !== undefined && blockingWaits[concurrencyPolicy].includes(wait.awaits);
   return {
-    because: isBlocking ? wait.text : describeNamedBoard(facts),
+    hindrance: isBlocking
+      ? { because: wait.text, awaits: wait.awaits === "start" ? "Start" : "Board" }
+      : findNamedBoardWait(facts),
     pile: unstarted.slice(0, -1),
     outdated: unstarted.filter(isOutdated),
   };
@@ -86,11 +89,11 @@ function findWait(job: Job, pods: readonly Pod[], isAway: RunFacts["isAway"]): W
 }
 
 /** With `nodeName`, a pod is bound although its board is away. It stays until the return, also after its Job's deadline. */
-function describeNamedBoard({ cronJob, pods, isAway }: RunFacts): string | undefined {
+function findNamedBoardWait({ cronJob, pods, isAway }: RunFacts): Hindrance | undefined {
   const { nodeName } = cronJob.spec.jobTemplate.spec.template.spec;
   if (nodeName === undefined || !isAway(nodeName)) return undefined;
   const waiting = pods.find((pod) => pod.spec.nodeName === nodeName && !hasStarted(pod));
-  return waiting && `an earlier run waits for ${nodeName}, which is offline or not ready`;
+  return waiting && { because: `an earlier run waits for ${nodeName}, which is offline or not ready`, awaits: "Board" };
 }
 
 /** Also asks the Job's status, because the cache of pods may be behind it, or have lost a pod that is not counted yet. */

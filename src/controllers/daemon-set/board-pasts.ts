@@ -36,7 +36,7 @@ export type Pasts = ReadonlyMap<string, Past>;
 
 export interface PastFacts {
   readonly status: DaemonSetStatus;
-  /** The pasts in this leader's last plan. The status may lack their last changes, or be from a release without them. */
+  /** The pasts in this leader's last plan. The status may lack their last changes. */
   readonly remembered: Pasts | undefined;
   /** The boards that wait for their turn. */
   readonly waiting: readonly BoardView[];
@@ -78,16 +78,12 @@ export function judgePasts(boards: readonly BoardView[], facts: PastFacts): { pa
     // If the version that worked here fails too, no later version is the cause.
     if (past !== undefined) return isBroken && versionOfPod(pod) === past.workedWith ? broken : past;
     const workedWith = readWorkedWith(pod);
-    const isTested = isUnderTest(versionOfPod(pod));
-    if (workedWith === undefined) {
-      // An earlier release has not marked its pods, and may have left a rollout stuck on this one.
-      if (isInherited && (isAhead(board) || (isTested && versionOfPod(pod) === facts.current)))
-        return changing(undefined);
+    if (workedWith === undefined)
       return isBroken || (isRollingOut && !isUnreported(pod) && hasNeverWorked(pod)) ? broken : undefined;
-    }
     if (isInherited && hasNeverWorked(pod)) return changing(workedWith);
     if (!isBroken) return undefined;
-    const isOfUpdate = isTested || ageMs(pod, nowMs) < (isAhead(board) ? rolloutMsMax : probationMs);
+    const isOfUpdate =
+      isUnderTest(versionOfPod(pod)) || ageMs(pod, nowMs) < (isAhead(board) ? rolloutMsMax : probationMs);
     return isOfUpdate ? changing(workedWith) : broken;
   }
 

@@ -8,7 +8,7 @@ import { memoize } from "#lib/memoize.ts";
 
 /**
  * Returns a text for comparing templates, ignoring the hash label, empty lists and pod defaults. `kubectl rollout undo`
- * sends a template back without that label, and earlier releases stored the defaults in templates.
+ * sends a template back without that label, and a stored template may contain the defaults.
  */
 export function canonicalTemplateText({ metadata, spec }: PodTemplateSpec): string {
   const { [templateHashLabel]: _, ...labels } = metadata.labels ?? {};

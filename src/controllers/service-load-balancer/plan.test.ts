@@ -157,13 +157,6 @@ describe("a Service's own address", () => {
     });
   });
 
-  it("is none if a leader of an older release shows the boards instead", () => {
-    const service = balancedService("web", { current: "192.168.1.240" });
-    expect(lanAddressOf(service)).toBe("192.168.1.240");
-    const status = { ...service.status, ...shownAt("10.99.0.1") };
-    expect(lanAddressOf({ ...service, status })).toBeUndefined();
-  });
-
   it("is shown nowhere if it was refused", () => {
     const refused = { kind: "refused", reason: "none is free" } as const;
     expect(planLoadBalancer(balancedService("web", {}), ["10.99.0.1"], refused, now)).toEqual({ loadBalancer: {} });

@@ -144,13 +144,10 @@ export function serviceLoadBalancerController(
   });
 }
 
-/**
- * Returns an event message if the Service has `externalIPs`. Earlier releases let any user set them, so all are
- * reported.
- */
+/** Returns an event message if the Service has `externalIPs`. It is unknown who has set them, so all are reported. */
 function describeExternalIps({ spec: { externalIPs = [] } }: Service): string | undefined {
   if (externalIPs.length === 0) return undefined;
-  return `it asks every board for the traffic of ${externalIPs.join(", ")}, which needs the right to use externalips.bramble.io unless it was set before 0.7.0: remove spec.externalIPs if no administrator has agreed`;
+  return `it asks every board for the traffic of ${externalIPs.join(", ")}, which needs the right to use externalips.bramble.io: remove spec.externalIPs if no administrator has agreed`;
 }
 
 /** Why the Service has no address of its own, or not the one that it asks for. */

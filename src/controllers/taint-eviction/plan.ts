@@ -6,7 +6,7 @@ import type { Taint } from "#api/kinds/taint.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { parseTime } from "#api/meta/time.ts";
-import { notReadyTaint, unreachableTaint, withBoardTolerations } from "#api/rules/scheduling/board-taints.ts";
+import { notReadyTaint, unreachableTaint } from "#api/rules/scheduling/board-taints.ts";
 import { toleratesTaint } from "#api/rules/scheduling/taints.ts";
 
 export interface TimedTaint {
@@ -69,8 +69,7 @@ function msUntilEviction(
   nowMs: number,
   correctMs: (dateMs: number) => number,
 ): number | undefined {
-  // Add the default tolerations, because pods created by older releases lack them.
-  const tolerations = withBoardTolerations(pod.spec.tolerations);
+  const { tolerations = [] } = pod.spec;
   const waits = taints.flatMap(({ taint, sinceMs }) => {
     const toleration = tolerations.find((each) => toleratesTaint(each, taint));
     return toleration === undefined

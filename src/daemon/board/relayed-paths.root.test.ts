@@ -3,10 +3,10 @@
  * Nodes are shared by this test instead of a fleet.
  */
 
-import { type Lan, placeReport } from "#api/board-place.ts";
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
+import { type Lan, placeReport } from "#api/board-place.ts";
 import { endpointAnnotation, publicKeyAnnotation } from "#api/mesh-annotations.ts";
 import type { BoardNetwork } from "#network/board-network.ts";
 import { type MeshNode, rotationAnnotation } from "#network/render/mesh.ts";
@@ -72,7 +72,11 @@ class TestFleet {
     this.#nodes.push({
       metadata: {
         name: `b${index + 1}`,
-        annotations: { [publicKeyAnnotation]: network.publicKey, [endpointAnnotation]: `${address}:51820`, ...placeReport.entry(lan) },
+        annotations: {
+          [publicKeyAnnotation]: network.publicKey,
+          [endpointAnnotation]: `${address}:51820`,
+          ...placeReport.entry(lan),
+        },
       },
       spec: { podCIDR: `10.42.${index + 1}.0/24` },
     });

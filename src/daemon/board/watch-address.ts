@@ -35,8 +35,6 @@ export interface AddressQuestion {
   readonly identity: Pick<BoardIdentity, "address" | "voterId" | "sharedBroker">;
   /** The addresses to which the board returns; undefined if it has stored none. */
   readonly known?: readonly KnownAddress[] | undefined;
-  /** The earliest address that the board's other files name. It matters only while `known` has none. */
-  readonly firstAddress?: string | undefined;
   /** Stores a changed list. Never rejects. */
   readonly onKnown?: (known: readonly KnownAddress[]) => Promise<void>;
   /** True if the board has no address now. The return of its old address then also ends the wait. */
@@ -54,7 +52,7 @@ export interface AddressQuestion {
 export async function waitForNewAddress(
   source: AddressSource,
   clock: Clock,
-  { identity, known: stored, firstAddress, onKnown, isWaiting, changes, onSeen }: AddressQuestion,
+  { identity, known: stored, onKnown, isWaiting, changes, onSeen }: AddressQuestion,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   let seen: { readonly address: string; readonly sinceMs: number } | undefined;
@@ -68,7 +66,7 @@ export async function waitForNewAddress(
   };
   while (!signal.aborted) {
     const links = { interfaces: source.interfaces(), routes: source.routes() };
-    const known = updateKnownAddresses(kept, former, firstAddress, links, identity.voterId !== undefined);
+    const known = updateKnownAddresses(kept ?? [{ address: former }], former, links);
     // While the address is absent, as early in a boot, nothing new is known about it.
     if (linkOf(former, links.interfaces) !== undefined) await keep(known);
     const address = chooseAddress(known, former, links, mayBeForwarded);

@@ -63,8 +63,7 @@ export async function askForApproval<Joined extends object>(
       const state = `waits no longer, because its token was deleted or has expired: give it a new one from \`bramble token create --approval\`, ${retryAdvice}`;
       throw new UsageError(await note(state), { cause });
     }
-    const why = code === 403 ? "the voter's release has no waiting list: upgrade the fleet" : error.message;
-    throw new ApprovalPending(await note(`cannot ask for approval, and keeps trying: ${why}`));
+    throw new ApprovalPending(await note(`cannot ask for approval, and keeps trying: ${error.message}`));
   });
   if (!isPending(answer)) return answer;
   if (answer.pending === "denied") {

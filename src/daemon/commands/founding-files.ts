@@ -2,7 +2,6 @@
 import { serviceRangeOf } from "#api/services/service-range.ts";
 import { writeKubeconfig } from "#platform/host/clients/kubeconfig.ts";
 import type { FleetFiles } from "#platform/host/fleet-directory.ts";
-import { bramble } from "#platform/host/release.ts";
 import { createKeyAndCsr } from "#platform/pki/board-key.ts";
 import { type AuthorityPems, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
 import type { VoterId } from "#replication/ports.ts";
@@ -33,7 +32,6 @@ export async function foundingFiles(founder: Founder, pems: AuthorityPems): Prom
       ...founder,
       voters: [broker],
       members: [{ id: voterId, node, address: broker, role: "voter" }],
-      firstVersion: bramble.version,
     },
     pki: { caPem, certificatePem: `${certificatePem.trim()}\n${caPem}`, keyPem },
     adminKubeconfig: writeKubeconfig({

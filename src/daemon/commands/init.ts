@@ -29,7 +29,6 @@ export async function initFleet(options: InitOptions, machine: Machine = thisMac
     address,
     ports,
     podCidr,
-    // The default range is not written, because older releases must be able to read this file after a downgrade.
     ...(serviceCidr !== undefined && serviceCidr !== defaultServiceCidr && { serviceCidr }),
     ...(sharedBroker !== undefined && { sharedBroker }),
     ...(labels !== undefined && { labels }),

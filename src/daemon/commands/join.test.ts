@@ -219,14 +219,6 @@ describe("join", () => {
     expect(existsSync(options.dataDir)).toBe(false);
   });
 
-  it("keeps asking a voter of an earlier release, which refuses a token for approval", async () => {
-    const fleet = await found();
-    const { address } = await serve(fleet.pki, async () => [403, status(403, "this token does not admit a board")]);
-    const failure = await joinFleet(joinOptions(address, fleet.pki.caPem), machine).catch((error: unknown) => error);
-    expect(failure).toBeInstanceOf(ApprovalPending);
-    expect(String(failure)).toContain("upgrade the fleet");
-  });
-
   it("goes on waiting for approval after an answer that broke off, and says that its own labels do not count", async () => {
     const fleet = await found();
     const answers: [number, unknown][] = [

@@ -15,7 +15,6 @@ import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
 import { FleetDirectory } from "#platform/host/fleet-directory.ts";
 import { findProxyWay } from "#platform/host/network/proxy-tunnel.ts";
 import { configuredProxies } from "#platform/host/proxy-environment.ts";
-import { bramble } from "#platform/host/release.ts";
 import { systemClock } from "#platform/host/system-clock.ts";
 import type { VoterNames } from "#platform/host/voter-names.ts";
 import { readWaitingRecord, removeWaitingFiles } from "#platform/host/waiting-record.ts";
@@ -130,7 +129,6 @@ async function becomeMember(
       voters: answer.voters,
       members: voter ? parseMembers(answer.members) : [],
       bootstrap: false,
-      firstVersion: bramble.version,
     },
     pki: { caPem, certificatePem: `${answer.certificatePem.trim()}\n${caPem}`, keyPem },
     encryptionKeys: answer.encryptionKeys,

@@ -50,14 +50,11 @@ function judgeDirectories(
 ): readonly Loss[] {
   const claims: ClaimOverview[] = [];
   const directories: DirectoryOverview[] = [];
-  const ownClaims = overview?.claims?.filter((claim) => claim.node === node && claim.isMissing !== true) ?? [];
+  const ownClaims = overview?.claims.filter((claim) => claim.node === node && claim.isMissing !== true) ?? [];
   for (const { key, subject, claim } of found) {
     const known = overview?.directories?.find((each) => each.node === node && each.key === key);
     const bound = ownClaims.find(({ namespace, name }) => `${namespace}/${name}` === claim);
-    // Of two directories with the same claim, nobody can tell here which one the copies and backups protect.
-    const isAmbiguous =
-      overview?.directories === undefined && found.some((each) => each.key !== key && each.claim === claim);
-    if (known === undefined && bound !== undefined && !isAmbiguous) claims.push(bound);
+    if (known === undefined && bound !== undefined) claims.push(bound);
     else directories.push(known ?? { node, key, subject });
   }
   return listLosses(node, { claims, directories });

@@ -28,8 +28,6 @@ export async function openSurvivingVoter(dataDir: string): Promise<SurvivingVote
           cause,
         });
       });
-      if (reply.status === 404)
-        throw new UsageError("the running Bramble is older than this command: restart it, and try again");
       return recoveryPlanSchema.parse(successBody(reply));
     },
     async recover() {

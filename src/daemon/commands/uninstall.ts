@@ -44,7 +44,7 @@ export async function uninstallBramble(
   ) {
     progress("stopping the service");
     await run(["systemctl", "disable", "--now", "bramble.service"]);
-    // Stop this unit after bramble.service, or it would ask bramble to stop the pods. Earlier releases lack this unit.
+    // Stop this unit after bramble.service, or it would ask bramble to stop the pods. The unit may be missing.
     await commandSucceeds(run, ["systemctl", "disable", "--now", "bramble-pods.service"]);
   }
   if (await belongsToFleet(dataDir)) {

@@ -51,7 +51,7 @@ async function surveyVoter(board: Board, { id, node, address, role }: Member): P
   const silent = { node, votes: role === "voter", answers: false, hasLeader: false, log: undefined };
   const found = await identifyVoter(board, address);
   if (found === undefined) return silent;
-  // Voters of every release answer the first request, and only if they have a leader.
+  // A voter answers the first request only if it has a leader.
   const [standing, log] = await Promise.all([
     askVoter(board, address, { method: "POST", path: standingPath, body: { voterId: board.identity.voterId } }),
     askVoter(board, address, { method: "GET", path: voterLogPath }),
@@ -63,8 +63,6 @@ async function surveyVoter(board: Board, { id, node, address, role }: Member): P
 
 function readLogReply(reply: ApiReply | undefined): Pick<SurveyedVoter, "log" | "logFailure"> {
   if (reply === undefined) return { log: undefined, logFailure: "the request got no answer" };
-  // Releases before 0.8.0 do not know the request.
-  if (reply.status === 404) return { log: undefined };
   if (reply.status !== 200) return { log: undefined, logFailure: `it answered with the status ${reply.status}` };
   const log = voterLogSchema.safeParse(reply.body).data;
   return log === undefined ? { log, logFailure: "its answer cannot be read" } : { log };

@@ -19,7 +19,6 @@ describe("a recovery", () => {
     ["only a learner answers too", [up("b1", { votes: false }), down("b3"), down("b4")]],
     ["another survivor has the same log", [up("b1"), ...threeDown]],
     ["another survivor has a longer log of an earlier term", [up("b1", { log: { term: 2, index: 90 } }), ...threeDown]],
-    ["another survivor runs an earlier release", [up("b1", { log: undefined }), ...threeDown]],
   ])("is allowed if %s", (_, others) => {
     expect(whyNotRecoverable(up("b2"), others)).toBeUndefined();
   });

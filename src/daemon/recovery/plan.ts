@@ -11,7 +11,7 @@ export interface SurveyedVoter {
   readonly answers: boolean;
   /** Whether a majority has just confirmed a read on its machine. That may be the majority of a recovered fleet. */
   readonly hasLeader: boolean;
-  /** Undefined if it does not answer, runs a release before 0.8.0, or has a `logFailure`. */
+  /** Undefined if it does not answer, or has a `logFailure`. */
   readonly log: LogEnd | undefined;
   /** Why the request for its log has failed, although the voter runs. */
   readonly logFailure?: string | undefined;
@@ -39,7 +39,7 @@ export function whyNotRecoverable(own: SurveyedVoter, others: readonly SurveyedV
   return `${newest.node} has survived too, and has later changes than ${own.node}: run \`bramble voters recover\` there, or stop Bramble there to go on without these changes`;
 }
 
-/** Orders logs as an election does (thesis §3.6.1). The log of a lost voter, or of a release that cannot tell it, comes last. */
+/** Orders logs as an election does (thesis §3.6.1). The log of a lost voter comes last. */
 function compareLogs(one: LogEnd | undefined, other: LogEnd | undefined): number {
   return (one?.term ?? 0) - (other?.term ?? 0) || (one?.index ?? 0) - (other?.index ?? 0);
 }

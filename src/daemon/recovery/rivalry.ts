@@ -43,21 +43,17 @@ export class Rivalry {
     return { ...own, yields: this.#hasYielded };
   }
 
-  /**
-   * Compares this fleet with the voter `id` at `broker`, as the leader. Returns false if that voter runs a release
-   * before 0.8.0, which lacks the request.
-   */
-  async challenge(id: VoterId, broker: string, signal: AbortSignal): Promise<boolean> {
+  /** Compares this fleet with the voter `id` at `broker`, as the leader. */
+  async challenge(id: VoterId, broker: string, signal: AbortSignal): Promise<void> {
     const replicated = this.#replicated;
     // After the barrier, a voter that this fleet has added is among the members.
     await replicated.readBarrier(signal);
-    if (this.#hasYielded || replicated.members.some((member) => member.id === id)) return true;
+    if (this.#hasYielded || replicated.members.some((member) => member.id === id)) return;
     const reply = await askVoter(this.#board, broker, { method: "POST", path: rivalPath, body: this.#describeFleet() });
     const answer = rivalAnswerSchema.safeParse(reply?.body).data;
-    if (answer === undefined) return reply?.status !== 404;
+    if (answer === undefined) return;
     if (answer.yields) await this.#recordDefeated(answer, signal);
     else if (outranks(answer, this.#describeFleet())) this.yieldTo(answer);
-    return true;
   }
 
   yieldTo({ revision, voters }: Rival): void {

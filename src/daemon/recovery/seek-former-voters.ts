@@ -9,14 +9,12 @@ import { objectKey } from "#apiserver/storage/object-key.ts";
 import type { FleetPresence } from "#boards/presence/fleet-presence.ts";
 import { delay } from "#lib/clock.ts";
 import { messageOf } from "#lib/errors.ts";
-import { nodeOfVoter } from "#lib/voter-id.ts";
 import type { Board } from "#platform/board/board.ts";
-import type { VoterId, VoterTransport } from "#replication/ports.ts";
+import type { VoterId } from "#replication/ports.ts";
 import type { ReplicatedVoter } from "#replication/replicated-voter.ts";
 import type { StoreReader } from "#store/types.ts";
 import { askLan } from "../board/lan-discovery.ts";
 import type { RemovedVoters } from "../voter/removed-voters.ts";
-import { dismissEarlierRelease } from "./dismiss-earlier-release.ts";
 import { type FormerVoter, putFormerVoters, readFormerVoters } from "./former-voters.ts";
 import { identifyVoter } from "./reach-voter.ts";
 import type { Rivalry } from "./rivalry.ts";
@@ -35,8 +33,6 @@ export interface SearchOptions {
   readonly rivalry: Rivalry;
   readonly removed: Pick<RemovedVoters, "has">;
   readonly presence: Pick<FleetPresence, "state">;
-  /** The link to the fleet's shared broker, if it has one. */
-  readonly shared: Pick<VoterTransport, "send"> | undefined;
 }
 
 /** Runs until every former voter is settled or removed, or the signal aborts. Never rejects. */
@@ -102,16 +98,14 @@ async function searchLan(options: SearchOptions, signal: AbortSignal): Promise<v
   await Promise.all(brokers.filter((broker) => replicated.members.every((one) => one.address !== broker)).map(visit));
 }
 
-async function confront(options: SearchOptions, id: VoterId, broker: string, signal: AbortSignal): Promise<void> {
-  const { board, replicated, rivalry, removed, shared } = options;
-  // Its answer could end this fleet. If it still runs, it finds out about its removal by itself.
-  if (removed.has(id)) return;
-  if (await rivalry.challenge(id, broker, signal)) return;
-  // An earlier release cannot describe its fleet, so only machines that are on record lose their vote.
-  const recorded = await readFormerVoters(replicated.reader);
-  if (isMember(replicated, id) || !recorded.some(({ node }) => node === nodeOfVoter(id))) return;
-  board.environment.log.info("a former voter of an earlier release has returned, and loses its vote", { voter: id });
-  await dismissEarlierRelease(board, { from: replicated.self, to: id, broker }, shared);
+async function confront(
+  { rivalry, removed }: SearchOptions,
+  id: VoterId,
+  broker: string,
+  signal: AbortSignal,
+): Promise<void> {
+  // A removed voter's answer could end this fleet. If it still runs, it finds out about its removal by itself.
+  if (!removed.has(id)) await rivalry.challenge(id, broker, signal);
 }
 
 function isMember({ members }: ReplicatedVoter, id: VoterId): boolean {

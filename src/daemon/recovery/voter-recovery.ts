@@ -74,7 +74,7 @@ export class VoterRecovery {
   }
 
   /** Follows the record, and looks for the former voters in each term as the leader, until the signal aborts. */
-  follow(search: Pick<SearchOptions, "presence" | "shared">, signal: AbortSignal): void {
+  follow(search: Pick<SearchOptions, "presence">, signal: AbortSignal): void {
     const board = this.#board;
     const { replicated } = this.#state;
     const following = { ...board.environment, reader: replicated.reader };

@@ -1,7 +1,6 @@
 /** Checks that every machine of the fleet can switch to new keys, before anything is changed. */
 import { X509Certificate } from "node:crypto";
 import { ApiError } from "#api/api-error.ts";
-import { lacksFeature, programOf } from "#api/declared-features.ts";
 import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import { nextKey } from "#apiserver/encryption/primary-key.ts";
 import { boardRecordKey, parseBoardRecord, publicKeySha256 } from "#apiserver/joining/board-record.ts";
@@ -42,7 +41,7 @@ export async function checkRekey(context: RekeyContext): Promise<CheckedFleet> {
   if (board.identity.voterOnly && !store.members.some(isBoard)) {
     throw rekeyError("none of its voters is a board, so its pods would lose the API: run `bramble voters add` first");
   }
-  for (const node of nodes) await requireRekeySupport(state, node);
+  for (const node of nodes) await requireRecordedKey(state, node);
   const voters = await Promise.all(
     store.members.map(async (member) => ({ member, certificate: await voterCertificate(context, member) })),
   );
@@ -55,16 +54,13 @@ export function rekeyError(why: string): ApiError {
   return ApiError.fleetConflict(`the fleet cannot be rekeyed, because ${why}`);
 }
 
-async function requireRekeySupport(state: VoterState, node: Node): Promise<void> {
+async function requireRecordedKey(state: VoterState, node: Node): Promise<void> {
   const { name } = node.metadata;
-  if (lacksFeature(node, "Rekey")) throw oldReleaseError(name);
   const deletion = `or run \`bramble delete node ${name}\``;
   if ((await recordedKey(state, name)) === undefined)
     throw rekeyError(
       `it has no record of the key of ${name}: run \`bramble leave --keep-data --yes\` on that board and join it again, ${deletion}`,
     );
-  if (programOf(node).version === undefined)
-    throw rekeyError(`${name} has reported no release that can be read: start or upgrade that board, ${deletion}`);
 }
 
 /** Fetches a voter's certificate, and compares its key with the stored one: a thief could sign with the old CA. */
@@ -73,23 +69,18 @@ async function voterCertificate({ board, state }: RekeyContext, { id, node, addr
   if (id === state.id) return new X509Certificate(certificatePem);
   const remedy = `start it, or run \`bramble boards remove ${node}\`, with --stolen if somebody else may have it`;
   const server = `${hostOf(address)}:${board.identity.ports.api}`;
-  const { certificate, succession } = await fetchSuccession(server).catch((error: unknown) => {
+  const { certificate } = await fetchSuccession(server).catch((error: unknown) => {
     throw rekeyError(`the voter ${node} does not answer (${messageOf(error)}): ${remedy}`);
   });
   if (publicKeySha256(certificate) !== (await recordedKey(state, node))) {
     throw rekeyError(`the machine at ${server} does not have the key of the voter ${node}: ${remedy}`);
   }
-  if (succession === undefined) throw oldReleaseError(node);
   if (!isSignedBy(certificate.toString(), caPem)) throw concurrentRekeyError();
   return certificate;
 }
 
 export function concurrentRekeyError(): ApiError {
   return rekeyError("another change of its keys is under way: wait until that has finished");
-}
-
-function oldReleaseError(node: string): ApiError {
-  return rekeyError(`${node} runs an older release, which could not follow: upgrade it, or remove it from the fleet`);
 }
 
 async function recordedKey({ store }: VoterState, node: string): Promise<string | undefined> {

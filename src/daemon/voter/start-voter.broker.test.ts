@@ -173,13 +173,8 @@ it("a fleet is not rekeyed while a board could not follow", { timeout: 120_000 }
   };
   await expect(checkAs({ sharedBroker: { url: "mqtts://127.0.0.1:1" } })).rejects.toThrow("meet at a shared broker");
   await expect(checkAs({ voterOnly: true })).rejects.toThrow("none of its voters is a board");
-  await fleet.join("unreadable");
-  await fleet.addNode("unreadable", "v1.34.0");
-  await expect(checkAs({})).rejects.toThrow("unreadable has reported no release");
   await fleet.addNode("unknown", bramble.kubeletVersion);
   await expect(fleet.rekey()).rejects.toThrow("it has no record of the key of unknown");
-  await fleet.addNode("older", bramble.kubeletVersion.replace(bramble.version, "0.6.0"));
-  await expect(fleet.rekey()).rejects.toThrow("older runs an older release");
 });
 
 it("a rekey fails if a voter is added between its check and its commit", { timeout: 120_000 }, async () => {

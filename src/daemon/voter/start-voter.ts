@@ -6,12 +6,10 @@ import { RemovedBoards } from "#apiserver/joining/removed-boards.ts";
 import type { ApiClient } from "#client/api-client.ts";
 import { EventRecorder } from "#client/event-recorder.ts";
 import { delay } from "#lib/clock.ts";
-import { hostOf } from "#lib/endpoint.ts";
 import { MetricRegistry } from "#lib/metrics.ts";
 import type { Board } from "#platform/board/board.ts";
 import { LoopWatch } from "#platform/host/measurements/loop-watch.ts";
 import { registerProcessMetrics } from "#platform/host/measurements/process-metrics.ts";
-import { findFirstAddress } from "#replication/membership.ts";
 import type { ReplicatedStore, VoterId } from "#replication/ports.ts";
 import { builtInKinds } from "../lists/kinds.ts";
 import type { StandDown } from "../recovery/rivalry.ts";
@@ -29,8 +27,6 @@ import { startVoterWork, type VoterWork } from "./voter-work.ts";
 
 export interface Voter {
   readonly store: ReplicatedStore;
-  /** The earliest address of this board in its log, without a port. */
-  readonly firstAddress: string | undefined;
   /** An in-process API client with administrator rights. */
   readonly client: ApiClient;
   readonly certificates: ClientCertificates;
@@ -147,10 +143,8 @@ async function startParts(
   opened.defer(() => api.boardStreams.close());
   opened.use(ports.move());
   opened.defer(stop);
-  const firstBroker = findFirstAddress(state.replicated.raft);
   return {
     store: state.store,
-    firstAddress: firstBroker && hostOf(firstBroker),
     client: api.client,
     certificates,
     addresses: { api: `${identity.address}:${http.port}`, broker: links.broker },

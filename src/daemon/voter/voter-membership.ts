@@ -57,11 +57,6 @@ export class VoterMembership {
     return this.#lacksAddress;
   }
 
-  /** The earliest address of this board in its voter's log; undefined if there is none. */
-  get firstAddress(): string | undefined {
-    return this.#voter?.firstAddress;
-  }
-
   /** Makes this board a voter, unless it is one: keeps requesting a voter id from the voters at `brokers`. */
   startJoiningVoters(brokers: readonly string[]): void {
     if (this.#voter !== undefined || this.#rejoining !== undefined || this.#lacksAddress) return;

@@ -107,7 +107,7 @@ export function startVoterWork(
   serving.catch((error: unknown) => fail(error));
   links.serveBoards();
   void rekeys.follow(signal);
-  recovery.follow({ presence, shared }, signal);
+  recovery.follow({ presence }, signal);
   // During a rekey a missing key is no error, because the new key arrives only when the voter restarts.
   const onMissing = (keyId: string) =>
     void rekeys.isInStep().then((isInStep) => isInStep && fail(missingKeyError(directory, keyId)), fail);

@@ -7,7 +7,6 @@ import { applyManager, applyObject } from "#api/requests/apply-object.ts";
 import { KindFinder } from "#api/requests/kind-finder.ts";
 import { findObject } from "#api/requests/plain-objects.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
-import { parseStatusCause } from "#api/validation/cause.ts";
 import { type Change, changesBetween } from "../state/object-changes.ts";
 import type { KubeApi } from "./kube-api.ts";
 import { listOriginWarnings } from "./object-origin.ts";
@@ -107,28 +106,21 @@ export function findPrerequisite(
 }
 
 export function errorToLineFaults({ message, details }: ApiError, manifest: Manifest): readonly Fault[] {
-  const unknown = Array.from(message.matchAll(/(?:unknown|duplicate) field "([^"]+)"/g), ([words, field = ""]) => ({
-    line: manifest.lineOf(field),
-    message: `${words.charAt(0).toUpperCase()}${words.slice(1)}`,
-  }));
-  if (unknown.length > 0) return unknown;
-  // The refusal of a value with the wrong type has no causes, and names the field only in its message.
-  const [, mistake, mistyped] = /cannot be handled as a \w+: (\[?([^\s:]+): .*)/.exec(message) ?? [];
-  if (mistake !== undefined && mistyped !== undefined) return [{ line: manifest.lineOf(mistyped), message: mistake }];
-  const placed = (details?.causes ?? [])
-    .map(({ field = "", message = "" }) => parseStatusCause({ field, message }))
-    .filter(({ field }) => field !== "");
-  if (placed.length === 0) return [{ line: manifest.line, message }];
-  return placed.map((cause) => ({
-    line: manifest.lineOf(cause.field),
-    message: `${cause.field.replace(/^\./, "")}: ${explainConflict(cause.message) ?? cause.message}`,
-  }));
+  const placed = (details?.causes ?? []).flatMap((cause) => {
+    const { field = "", message = "" } = cause.inManifest ?? cause;
+    if (field === "") return [];
+    const line = manifest.lineOf(field);
+    if (cause.reason === "FieldUnknownOrDuplicate")
+      return { line, message: `${message.charAt(0).toUpperCase()}${message.slice(1)}` };
+    return {
+      line,
+      message: `${field.replace(/^\./, "")}: ${cause.manager === undefined ? message : explainConflict(cause.manager)}`,
+    };
+  });
+  return placed.length === 0 ? [{ line: manifest.line, message }] : placed;
 }
 
-/** Rewords the server's `conflict with "manager"`; undefined for any other message. */
-function explainConflict(message: string): string | undefined {
-  const [, manager] = /^conflict with "([^"]+)"/.exec(message) ?? [];
-  if (manager === undefined) return undefined;
+function explainConflict(manager: string): string {
   const origin = manager === "bramble-dashboard" ? "in the dashboard" : `by ${manager}`;
   return `another value was set ${origin}. Write that value here to keep it, or overwrite it.`;
 }

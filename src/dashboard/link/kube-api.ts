@@ -155,17 +155,11 @@ export class KubeApi {
 
 async function readRefusal(response: Response): Promise<ApiError> {
   const error = ApiError.fromReply(response.status, await response.json().catch(() => undefined));
-  error.message = rewordMissingRight(error.message);
+  const right = error.details?.missingRight;
+  if (right === undefined) return error;
+  const place = right.namespace === undefined ? "the whole fleet" : `the namespace ${right.namespace}`;
+  error.message = `Your roles do not allow this. Ask an administrator for the right to ${right.verb} ${right.resource ?? right.path} in ${place}.`;
   return error;
-}
-
-/** Rewords Kubernetes' `… is forbidden: User "jane" cannot list resource "pods" in API group "" …`. Keeps other messages. */
-function rewordMissingRight(message: string): string {
-  const missingRight = /forbidden: User ".*?" cannot (\w+) \w+ "(.*?)"(?:.* in the namespace "(.*?)")?/;
-  const [, verb, target, namespace] = missingRight.exec(message) ?? [];
-  if (verb === undefined) return message;
-  const place = namespace === undefined ? "the whole fleet" : `the namespace ${namespace}`;
-  return `Your roles do not allow this. Ask an administrator for the right to ${verb} ${target} in ${place}.`;
 }
 
 /** Parses a `Warning` header, such as `299 - "one", 299 - "other"`. */

@@ -12,7 +12,7 @@ import type { KubeApi } from "./kube-api.ts";
 export interface Access {
   /** Besides those of `bramble access list`, the IDs begin with `account/`, or with `system/` for the system's own. */
   readonly credentials: readonly Credential[];
-  /** False if the user's roles or the voter's release hide some credentials. */
+  /** False if the user's roles hide some credentials. */
   readonly isComplete: boolean;
 }
 

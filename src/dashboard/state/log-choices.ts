@@ -29,7 +29,7 @@ export function listLogChoices(shown: readonly WorkloadState[], fleet: LogSource
   const ranks: readonly ((each: Found) => number | boolean)[] = [
     ({ pod }) => pod.node !== undefined && !fleet.awayBoards.has(pod.node) && pod.phase !== "Pending",
     ({ pod }) => hasPodProblem(pod),
-    ({ pod, container }) => pod.message?.startsWith(`the container ${container} `) === true,
+    ({ pod, container }) => pod.crashed === container,
     ({ workload }) => (workload.addresses ?? []).length > 0,
     ({ pod }) => Date.parse(pod.created),
   ];

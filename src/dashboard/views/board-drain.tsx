@@ -80,8 +80,8 @@ function Choices({ node, pods, onClose, onOrdered }: QuestionProps & { readonly 
     try {
       const { nextId: id } = await readDrain(send, node);
       const scope = movesVolumes.value ? "All" : "Pods";
-      if (await orderDrain(send, node, { ...chosen.value, id, scope, archive: "IfNeeded" })) onOrdered(id);
-      else refusal.value = "This voter has an earlier release, which takes no order for a drain.";
+      await orderDrain(send, node, { ...chosen.value, id, scope, archive: "IfNeeded" });
+      onOrdered(id);
     } catch (error) {
       refusal.value = errorMessage(error);
     }

@@ -32,7 +32,7 @@ export function WorkloadTrouble({ workload }: { readonly workload: WorkloadState
 /** For a crash, adds the end of the container's log if the user may read it. */
 function PodTrouble({ pod }: { readonly pod: PodState }) {
   const { namespace, name, node, message, status, containers, restarts } = pod;
-  const container = containers.find((each) => message?.startsWith(`the container ${each.name} `))?.name;
+  const container = containers.find((each) => each.name === pod.crashed)?.name;
   const { value: lines = [] } = useAnswer(
     async (api) => (container === undefined ? [] : readLastLines(api, { namespace, pod: name, container })),
     `${container} ${restarts}`,

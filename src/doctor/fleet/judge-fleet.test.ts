@@ -138,13 +138,10 @@ describe("the plan for a fleet", () => {
     expect(new Set(boards.map(({ name }) => transfers.get(name)?.length))).toEqual(new Set([7]));
   });
 
-  it.each([{ address: "192.168.7.2" }, { lanMark: "other" }])(
-    "tries no NodePort across sites: %o",
-    (b2) => {
-      const attempts = planAttempts(boardsOf(2, b2), ["b1"]).filter((attempt) => attempt.check === "nodePort");
-      expect(attempts.map(({ from, to }) => `${from} ${to}`)).toEqual(["b1 b1", "b2 b2"]);
-    },
-  );
+  it.each([{ address: "192.168.7.2" }, { lanMark: "other" }])("tries no NodePort across sites: %o", (b2) => {
+    const attempts = planAttempts(boardsOf(2, b2), ["b1"]).filter((attempt) => attempt.check === "nodePort");
+    expect(attempts.map(({ from, to }) => `${from} ${to}`)).toEqual(["b1 b1", "b2 b2"]);
+  });
 
   it("puts Services on boards that report nothing", () => {
     expect(chooseBackends(boardsOf(4, { networkReport: "down" }))).toEqual(["b1", "b3", "b4"]);

@@ -47,8 +47,7 @@ function peerOffsets(boards: number): readonly number[] {
 
 /** The board whose NodePorts this board tests from outside. Nodes show no netmask, so a LAN is assumed to be a /24. */
 function nextBoardOnLan(boards: readonly FleetBoard[], board: FleetBoard): string | undefined {
-  const lanOf = ({ address, lanMark = "" }: FleetBoard) =>
-    address?.replace(/\d+$/, () => ` ${lanMark}`);
+  const lanOf = ({ address, lanMark = "" }: FleetBoard) => address?.replace(/\d+$/, () => ` ${lanMark}`);
   const lan = lanOf(board);
   const members = lan === undefined ? [] : boards.filter((other) => lanOf(other) === lan);
   return members.length < 2 ? undefined : members[(members.indexOf(board) + 1) % members.length]?.name;

@@ -33,7 +33,7 @@ export interface PortArbiterOptions extends PartContext {
   readonly stored: string | undefined;
   /** Called only when the conflicts have changed. */
   readonly store: (text: string) => Promise<void>;
-  /** Whether an earlier release has forwarded this claim. */
+  /** Whether the board has forwarded this claim before it had a record of conflicts. */
   readonly isInherited: (claim: PortClaim) => boolean;
   readonly nameOf: (subject: RefusalSubject) => string;
   readonly onGrants: () => void;

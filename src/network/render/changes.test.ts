@@ -10,7 +10,16 @@ import { planPodLink, podLinkName } from "./pod-link.ts";
 import { type Routes, readRoutes, renderRuleTable } from "./rule-table.ts";
 import { attachedNetworks } from "./segment-sizes.ts";
 
-const quiet: QuietPath = { isVoter: true, isOffline: false, newLan: undefined, shielded: undefined, hasRelay: false, isDirect: true, isNeighbour: true, isSeen: false };
+const quiet: QuietPath = {
+  isVoter: true,
+  isOffline: false,
+  newLan: undefined,
+  shielded: undefined,
+  hasRelay: false,
+  isDirect: true,
+  isNeighbour: true,
+  isSeen: false,
+};
 const peer = (n: number, change: Partial<MeshPeer> = {}): MeshPeer => ({
   node: `b${n}`,
   publicKey: `key${n}`,
@@ -32,7 +41,18 @@ const held = (n: number, change: Partial<TunnelPeer> = {}): TunnelPeer => ({
 const declared = new Map([["key2", "10.99.0.2:51820"]]);
 
 describe("peers", () => {
-  const keepAlive = ({ node, publicKey }: MeshPeer): [string, PeerOrder] => [node, { publicKey, keepaliveSeconds: 25, resets: false, greets: false, ringsDoorbell: false, bypassesRelay: false, isLost: node === "b9" }];
+  const keepAlive = ({ node, publicKey }: MeshPeer): [string, PeerOrder] => [
+    node,
+    {
+      publicKey,
+      keepaliveSeconds: 25,
+      resets: false,
+      greets: false,
+      ringsDoorbell: false,
+      bypassesRelay: false,
+      isLost: node === "b9",
+    },
+  ];
   const changes = (actual: TunnelPeer[], desired: MeshPeer[]) => {
     const orders = { byNode: new Map(desired.map(keepAlive)), doorbell: undefined };
     return renderPeerChanges(actual, desired, { declared, orders }).join(" ");

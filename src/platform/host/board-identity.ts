@@ -47,8 +47,6 @@ const identitySchema = z.object({
   bootstrap: z.boolean(),
   /** The ID of the backup from which this board has restored its fleet. */
   restoredBackup: z.string().optional(),
-  /** The version with which the board entered its fleet. Absent if that version had no bare sandboxes. */
-  firstVersion: z.string().optional(),
 });
 export type BoardIdentity = z.infer<typeof identitySchema>;
 

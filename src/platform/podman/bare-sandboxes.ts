@@ -74,7 +74,7 @@ export class BareSandboxes {
     this.#places = places;
   }
 
-  /** False if this process may not create the namespaces, as under the service of an earlier package. */
+  /** False if this process may not create the namespaces, because its unit forbids that. */
   async isPermitted(): Promise<boolean> {
     this.#isPermitted ||= await commandSucceeds(runInShell, ["unshare", "--ipc", "true"]);
     return this.#isPermitted;

@@ -78,7 +78,7 @@ function writingFault(cause: string, remedy: string): Fault {
 }
 
 const noRunnerFault = writingFault(
-  "its service is that of an earlier release",
+  "its service lacks the helper that runs them directly",
   "on the board, run: bramble engine podman (no pod restarts)",
 );
 

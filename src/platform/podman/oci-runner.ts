@@ -19,7 +19,7 @@ export type OciOutcome =
   | { readonly type: "timedOut" }
   /** The runtime has not started the command. */
   | { readonly type: "refused"; readonly reason: string }
-  /** Nothing listens at the socket, as with the script of an earlier release. */
+  /** Nothing listens at the socket, because the service's script starts no runner. */
   | { readonly type: "noRunner" };
 
 const startMsMax = 10_000;

@@ -30,7 +30,7 @@ let runtime: Runtime;
 beforeAll(async () => {
   podman = await startPrivatePodman(1);
   await importBusybox(podman.socketPath, "busybox:test");
-  runtime = podmanRuntime(podman.socketPath, { makesBareSandboxes: true });
+  runtime = podmanRuntime(podman.socketPath);
 }, fetchMsMax);
 afterAll(() => podman.stop());
 
@@ -193,10 +193,5 @@ describe("a bare sandbox", () => {
     expect.soft(await readdir(`${disk}/records`)).toEqual([]);
     await runCommand(["mount", "-o", "remount,ro", disk]);
     expect(await create().catch(withDiskRemedy)).toBe(await create().catch(withDiskRemedy));
-  });
-
-  it("is not made on a board that may go back to an earlier release", async () => {
-    const id = await podmanRuntime(podman.socketPath).create({ ...sandboxSpec("earlier"), command: ["sleep", "600"] });
-    expect(await containerIds(podman.socketPath)).toContain(id.slice(0, 12));
   });
 });

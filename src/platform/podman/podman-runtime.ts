@@ -65,8 +65,6 @@ const callsMax = 4;
 const serviceStartMsMax = 10_000;
 
 export interface PodmanOptions {
-  /** Whether new sandboxes may be bare. Earlier releases would not find them, and restart their pods. */
-  readonly makesBareSandboxes?: boolean;
   /** Reports the removal of a damaged sandbox. Without it, none is removed. */
   readonly onDamage?: (damage: string) => void;
   /** Gets all faults of the commands in containers, whenever they may have changed. */
@@ -76,7 +74,7 @@ export interface PodmanOptions {
 /** The runtime for Podman at `socketPath`, which need not be running yet. */
 export function podmanRuntime(
   socketPath: string,
-  { makesBareSandboxes = false, onDamage, onCommandFaults = () => {} }: PodmanOptions = {},
+  { onDamage, onCommandFaults = () => {} }: PodmanOptions = {},
 ): Runtime {
   const oomKills = new OomKills();
   const runtime = dockerRuntime(socketPath, oomKills);
@@ -160,7 +158,7 @@ export function podmanRuntime(
   };
 
   const resume = async (id: string) => {
-    // An earlier release or a person may have paused it through Podman.
+    // A person may have paused it through Podman.
     if (!frozen.has(id)) await runtime.resume(id);
     const container = await findRunning(id);
     if (container !== undefined) await thaw(container);
@@ -232,7 +230,7 @@ export function podmanRuntime(
     inspect: inspectAny,
 
     async create(spec) {
-      if (spec.mayBeBare === true && makesBareSandboxes && (await sandboxes.isPermitted()))
+      if (spec.mayBeBare === true && (await sandboxes.isPermitted()))
         return sandboxes.create(spec, spec.hostname ?? hostname(), toSysctls(spec, abilities));
       return callEngine(() => withSeccompFile(spec.security.seccomp, (file) => create(spec, file)));
     },

@@ -14,6 +14,8 @@ export interface Credential {
   readonly expires?: string | undefined;
   /** Whether its holder can renew it, also after it has expired. Only a revocation ends such a credential. */
   readonly renews?: boolean | undefined;
+  /** Whether it is a grant that a rekey or a restore has ended. */
+  readonly hasEnded?: boolean;
   /** Whether this command runs with the credential. */
   readonly isCaller: boolean;
   /** Revokes the credential. Resolves with advice for the user, if there is any. */

@@ -147,6 +147,7 @@ async function listGrantCredentials(survey: Survey, kind: GrantKind, prefix: str
   return (await listGrants(survey.send, kind)).map(({ name, since, hasEnded }) => ({
     id: `${prefix}/${name}`,
     holder: hasEnded ? `${name} (${endedGrantNote})` : name,
+    ...(hasEnded && { hasEnded }),
     ...describeAccount(survey, kind.namespace, name),
     since,
     async revoke() {

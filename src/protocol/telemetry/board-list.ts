@@ -5,7 +5,7 @@ import { hardwareFaults } from "#lib/parts/hardware-faults.ts";
 import { boardVersionSchema } from "./board-versions.ts";
 import { nodeMetricsSchema, nodeStatusSchema } from "./node-telemetry.ts";
 
-/** GET: the same callers as for the overview. Voters before release 0.9.0 answer 404. */
+/** GET: the same callers as for the overview. */
 export const boardListPath = "/bramble/v1/overview/boards";
 
 export const listedBoardSchema = z.object({
@@ -39,8 +39,7 @@ export function listMarks({ status, metrics, versions }: ListedBoard): readonly 
 }
 
 export function findSite({ status }: ListedBoard): string | undefined {
-  // Voters before release 0.9.0 send no `site`.
-  return status?.site ?? status?.labels[siteLabel];
+  return status?.site;
 }
 
 /** The labels that users have set, as `name=value`. The site has a column of its own. */

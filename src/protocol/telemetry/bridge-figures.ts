@@ -6,7 +6,7 @@ const count = (description: string) => z.number().int().nonnegative().meta({ des
 const dropCountsSchema = z.object({
   size: count("The oldest messages, dropped because the backlog had reached `keep.size`."),
   age: count("Messages that were older than `keep.age`, or than their own expiry interval."),
-  refused: count("Refused messages that a board of release 0.7.0 has dropped. Later releases park them."),
+  refused: count("Refused messages that were dropped. The count does not grow, because such messages are parked."),
   damaged: count("Messages that could not be read back from the disk."),
   notStored: count("Messages that were too large for `keep.size`, or found the disk full, failing or too slow."),
   looped: count("Messages that came back to the bridge that had sent them."),

@@ -20,10 +20,10 @@ export const attentionSchema = z.object({
   title: z.string().meta({ description: "The problem, in a few words." }),
   advice: z.string().meta({ description: "How to solve it." }),
   command: z.string().optional().meta({ description: "The command to run, if `advice` ends with one." }),
-  log: z
-    .string()
-    .optional()
-    .meta({ description: "Only from earlier releases: the last log lines of a version that has failed." }),
+  log: z.string().optional().meta({
+    description:
+      "Only in alerts that ask for them, never in this topic: the last log lines of a version that has failed.",
+  }),
   node: z.string().optional(),
   nodes: z.array(z.string()).optional().meta({ description: "The boards of a site that is away." }),
   namespace: z.string().optional().meta({ description: "With `kind` and `name`, the object concerned." }),

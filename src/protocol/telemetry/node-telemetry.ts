@@ -134,9 +134,7 @@ export const uplinkUseSchema = z.object({
       fleet: uplinkBytes("The link to the voters; on a voter, also consensus and the API."),
       telemetry: uplinkBytes("Measurements."),
       logs: uplinkBytes("Logs, commands, forwarded ports and copies of volumes."),
-      readings: uplinkBytes(
-        "MqttBridges, to and from brokers outside the fleet. Older boards leave it out.",
-      ).optional(),
+      readings: uplinkBytes("MqttBridges, to and from brokers outside the fleet.").optional(),
       pods: uplinkBytes("Pods' traffic with the internet, and with boards of other sites."),
       other: uplinkBytes("The board's other programs, and pods on its own network."),
     })

@@ -1,12 +1,13 @@
 /** The fleet's applications and problems in one answer, for commands that do not subscribe to topics. */
 
 import { z } from "zod";
+import { restoreUnknownVerdict } from "#previous-release/contract/unknown-verdict.ts";
 import { bridgeOverviewSchema } from "./bridge-telemetry.ts";
 import { upgradeSummarySchema } from "./fleet-summary.ts";
 import { attentionSchema } from "./news.ts";
 import { diskWritesSchema } from "./node-telemetry.ts";
 import { siteOverviewSchema } from "./site-overview.ts";
-import { type Verdict, verdictSchema } from "./verdict.ts";
+import { verdictSchema } from "./verdict.ts";
 import { applicationGroupSchema, claimCopySchema, runningVersionSchema } from "./workload-telemetry.ts";
 
 /** GET: voters, and users who may look at all namespaces, get everything; any other board gets only the applications with pods on it. */
@@ -54,58 +55,36 @@ export const overviewSchema = z.object({
       namespace: z.string(),
       resource: z.string(),
       name: z.string(),
-      /** Absent for a workload that is an application by itself. Voters before release 0.8.0 omit this field. */
+      /** Absent for a workload that is an application by itself. */
       application: applicationGroupSchema.optional(),
-      verdict: verdictSchema.transform(decodeVerdict),
+      verdict: verdictSchema.transform(restoreUnknownVerdict),
       ready: z.int(),
       desired: z.int(),
       addresses: z.array(z.string()),
-      /** Voters before release 0.9.0 omit these three fields. */
       images: z.array(z.string()).optional(),
       versions: z.array(runningVersionSchema).optional(),
       /** The offline boards that have pods of it. */
-      offlineBoards: z.array(z.string()).optional(),
+      offlineBoards: z.array(z.string()),
     }),
   ),
   attention: z.array(attentionSchema.extend({ id: z.string() })),
-  /** The claims with a volume on a board's disk. Voters of earlier releases omit this field. */
-  claims: z.array(claimSchema).optional(),
-  /** The writable host paths of pods. Voters of release 0.6.0 omit this field. */
+  /** The claims with a volume on a board's disk. */
+  claims: z.array(claimSchema),
+  /** The writable host paths of pods. */
   paths: z.array(pathSchema).optional(),
-  /** Not for the users of a namespace. Voters before release 0.8.0 omit this field. */
+  /** Not for the users of a namespace. */
   directories: z.array(directorySchema).optional(),
-  /** What each online board writes. Not for the users of a namespace. Voters before release 0.8.0 omit this field. */
+  /** What each online board writes. Not for the users of a namespace. */
   writes: z.array(diskWritesSchema.extend({ node: z.string() })).optional(),
-  /** Each MqttBridge on each of its boards. Voters of release 0.6.0 omit this field. */
+  /** Each MqttBridge on each of its boards. */
   bridges: z.array(bridgeOverviewSchema).optional(),
   upgrade: upgradeSummarySchema.optional(),
-  /** Not for the users of a namespace. Voters of earlier releases omit this field. */
+  /** Not for the users of a namespace. */
   sites: z.array(siteOverviewSchema).optional(),
   /** Set if the overview is limited to this namespace. */
   namespace: z.string().optional(),
 });
 export type Overview = z.infer<typeof overviewSchema>;
-
-/**
- * Prepares an overview for sending. Commands of earlier releases refuse the state `Unknown`, so it is sent as `Degraded`
- * with its time. `overviewSchema` restores the verdicts of the applications.
- */
-export function encodeOverview(overview: Overview): Overview {
-  const encode = <T extends { verdict: Verdict }>(entry: T): T =>
-    entry.verdict.state === "Unknown" ? { ...entry, verdict: { ...entry.verdict, state: "Degraded" } } : entry;
-  return {
-    ...overview,
-    applications: overview.applications.map(encode),
-    attention: overview.attention.map((each) => ({
-      ...each,
-      application: each.application && encode(each.application),
-    })),
-  };
-}
-
-function decodeVerdict(verdict: Verdict): Verdict {
-  return verdict.since === undefined ? verdict : { ...verdict, state: "Unknown" };
-}
 
 export function overviewOfNamespace(overview: Overview, namespace: string): Overview {
   const { applications, attention, claims, paths, bridges } = overview;
@@ -114,7 +93,7 @@ export function overviewOfNamespace(overview: Overview, namespace: string): Over
     namespace,
     applications: applications.filter(isOwn),
     attention: attention.filter(isOwn),
-    claims: claims?.filter(isOwn),
+    claims: claims.filter(isOwn),
     bridges: bridges?.filter(isOwn),
     paths: paths
       ?.filter((path) => path.namespaces.includes(namespace))

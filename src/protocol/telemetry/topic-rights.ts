@@ -37,7 +37,7 @@ const families: readonly Family[] = [
     topicFamily(`namespaces/+/workloads/${workload.plural}/+`, right.group, right.plural),
   ),
   topicFamily("namespaces/+/claims/+", "", "persistentvolumeclaims"),
-  // It has the depth and the right of a Job's topic, so that no filter needs more rights than in older releases.
+  // It has the depth and the right of a Job's topic, so that a filter for those topics needs no further right.
   topicFamily("namespaces/+/boardjobs/+/runs", "batch", "jobs"),
   topicFamily("namespaces/+/events", "", "events"),
   topicFamily("history", "", "nodes"),

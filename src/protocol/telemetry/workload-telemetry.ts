@@ -35,6 +35,7 @@ export const podTelemetrySchema = z.object({
     .string()
     .meta({ description: "The status that `kubectl get pods` shows, such as Running or CrashLoopBackOff." }),
   message: z.string().optional().meta({ description: "The error, if there is one." }),
+  crashed: z.string().optional().meta({ description: "The container whose crashes `message` describes." }),
   node: z.string().optional(),
   address: z.string().optional(),
   containers: z.array(z.object({ name: z.string(), image: z.string() })),

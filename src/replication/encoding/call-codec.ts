@@ -30,7 +30,7 @@ export type Call =
   | { readonly type: "changeMembers"; readonly term: number; readonly change: MemberChange }
   /** The digest of the sender's state at `index`. With `isAnswer` set, the receiver does not reply. */
   | { readonly type: "stateReport"; readonly index: number; readonly digest: string; readonly isAnswer: boolean }
-  /** The sender has stalled before, so its silence may be another stall. Releases before 0.7 ignore this. */
+  /** The sender has stalled before, so its silence may be another stall. */
   | { readonly type: "mayStall" };
 
 export type MemberChange =
@@ -49,7 +49,7 @@ const types = [
   "stateReport",
   "mayStall",
 ] as const satisfies Call["type"][];
-/** The change types in wire order. Release 0.1 reads "move" as "add", which also changes a member's address. */
+/** The change types in wire order. */
 const changeTypes = ["remove", "add", "move"] as const satisfies MemberChange["type"][];
 
 export function encodeCall(call: Call): Uint8Array {

@@ -7,7 +7,6 @@ import { healthOf } from "#api/rules/board-health.ts";
 import { isFromFuture } from "#lib/dates.ts";
 import { ownValue } from "#lib/own-value.ts";
 import type { Fault } from "#lib/parts/fault.ts";
-import { hardwareFaults } from "#lib/parts/hardware-faults.ts";
 import type { NodeMetrics } from "#protocol/telemetry/node-telemetry.ts";
 import type { BoardPresence } from "../topics/fleet-view.ts";
 import type { Trouble } from "./trouble.ts";
@@ -29,8 +28,6 @@ export interface BoardUnderView {
   readonly metrics: HeardMetrics | undefined;
   readonly isVoter: boolean;
   readonly nowMs: number;
-  /** Whether the previous check already found a problem of this kind. */
-  readonly lasts: (kind: string) => boolean;
 }
 
 /** How long a voter may be offline before the problem is critical. A restart takes less time. */
@@ -45,7 +42,8 @@ export function boardTroubles(view: BoardUnderView): BoardFindings {
   const troubles = [...away.troubles];
   // Reports from before the board went offline are outdated.
   if (view.presence.state === "online") {
-    troubles.push(...listBoardFaults(view).map((fault) => faultTrouble(view, fault)));
+    const faults = healthOf(view.node).filter(({ condition }) => condition !== "Ready");
+    troubles.push(...faults.map((fault) => faultTrouble(view, fault)));
     if (view.metrics !== undefined) troubles.push(...clockTroubles(view.node.metadata.name, view.metrics));
   }
   return { troubles, recheckMs: away.recheckMs };
@@ -87,7 +85,7 @@ function findAvailabilityTrouble({ node, presence, isVoter, nowMs }: BoardUnderV
   return { troubles: [["not-ready", trouble]], recheckMs: undefined };
 }
 
-/** The topic ids and titles of hardware faults, by reason. The ids date from before boards had a health table. */
+/** The topic ids and titles of hardware faults, by reason. */
 const hardwareKinds: Readonly<
   Record<string, readonly [kind: string, title: (node: string, metrics?: NodeMetrics) => string]>
 > = {
@@ -112,13 +110,6 @@ const hardwareKinds: Readonly<
 };
 
 type BoardFault = Fault & { readonly part?: string };
-
-/** The rows of the board's health table. Earlier releases have none, so their faults are derived from metrics. */
-function listBoardFaults({ node, metrics, lasts }: BoardUnderView): readonly BoardFault[] {
-  if (findCondition(node.status.conditions, "Degraded") !== undefined)
-    return healthOf(node).filter(({ condition }) => condition !== "Ready");
-  return hardwareFaults(metrics?.metrics ?? {}, (reason) => lasts(ownValue(hardwareKinds, reason)?.[0] ?? ""));
-}
 
 function faultTrouble({ node: { metadata }, metrics }: BoardUnderView, fault: BoardFault): readonly [string, Trouble] {
   const { reason, message, condition, isCritical } = fault;

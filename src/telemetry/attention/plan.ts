@@ -135,7 +135,6 @@ function findBoardProblems(view: TroubleView, sources: readonly TroubleSource[],
       metrics: view.metrics(name),
       isVoter: view.isVoter(name),
       nowMs: view.nowMs,
-      lasts: (kind) => found.wasFoundBefore(boardTroubleId(name, kind)),
     });
     for (const [kind, trouble] of troubles) found.add(boardTroubleId(name, kind), trouble);
     for (const source of sources) source.findInBoard?.(found, node, view);

@@ -1,6 +1,5 @@
 /** Problems of workloads: failing pods, stuck rollouts and failed runs. Pure. */
 
-import { unknownDateCause } from "#api/kinds/batch/cron-job.ts";
 import { type Pod, restartCount } from "#api/kinds/pod.ts";
 import { boardRestartsOf } from "#api/kinds/pod-disruption.ts";
 import { findCondition } from "#api/meta/condition.ts";
@@ -79,11 +78,11 @@ export function scheduleTrouble(application: Application): Trouble | undefined {
 export function skippedRunsTrouble(application: Application): Trouble | undefined {
   const { namespace, resource, kind, name, skippedRuns } = application;
   if (skippedRuns?.because === undefined) return undefined;
-  const { count, because } = skippedRuns;
+  const { count, because, awaits } = skippedRuns;
   const command = `bramble describe -n ${namespace} cronjob ${name}`;
-  const hint = /offline|no board/.test(because) ? " A BoardJob would also run on a board that is cut off." : "";
+  const hint = awaits === "Board" ? " A BoardJob would also run on a board that is cut off." : "";
   const advice =
-    because === unknownDateCause
+    awaits === "Date"
       ? "The fleet does not know the date. On each voter, run: timedatectl set-ntp true. Without a time server, run: date -s 'YYYY-MM-DD hh:mm:ss'."
       : `${count} so far, because ${toOneLine(because, 200)}. They are not made up for.${hint} The schedule goes on when the wait ends: ${command}`;
   return {

@@ -10,7 +10,6 @@ import type { PodTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 /** Builds a pod's payload. `downloads` are the image downloads on the pod's board. */
 export function podTelemetry(pod: Pod, downloads: readonly PodDownload[] = []): PodTelemetry {
   const { metadata, spec, status } = pod;
-  const message = findErrorMessage(pod);
   const owner = podOwner(pod);
   const download = findDownload(pod, downloads);
   const version = findPodVersion(pod);
@@ -20,7 +19,7 @@ export function podTelemetry(pod: Pod, downloads: readonly PodDownload[] = []): 
     uid: metadata.uid ?? "",
     phase: status.phase ?? "Unknown",
     status: podStatusText(pod),
-    ...(message !== undefined && { message }),
+    ...findError(pod),
     ...(spec.nodeName !== undefined && { node: spec.nodeName }),
     ...(status.podIP !== undefined && { address: status.podIP }),
     containers: spec.containers.map(({ name, image = "" }) => ({ name, image })),
@@ -44,16 +43,16 @@ function findDownload({ metadata, status }: Pod, downloads: readonly PodDownload
 }
 
 /** Returns the first error message of the pod, its containers or the scheduler. */
-function findErrorMessage({ status }: Pod): string | undefined {
-  if (status.message !== undefined && status.message !== "") return firstLine(status.message);
+function findError({ status }: Pod): Pick<PodTelemetry, "message" | "crashed"> {
+  if (status.message !== undefined && status.message !== "") return { message: firstLine(status.message) };
   for (const container of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]) {
     const { name, state } = container;
     // The message of a back-off only repeats the names of the container and the pod.
     if (state.waiting?.reason === "CrashLoopBackOff")
-      return `the container ${name} ${describeLastExit(container) ?? "has crashed"}`;
+      return { message: `the container ${name} ${describeLastExit(container) ?? "has crashed"}`, crashed: name };
     const message = publicStateMessage(state);
-    if (message !== undefined && message !== "") return message;
+    if (message !== undefined && message !== "") return { message };
   }
   const unscheduled = status.conditions?.find(({ type, status }) => type === "PodScheduled" && status === "False");
-  return unscheduled?.message === "" ? undefined : unscheduled?.message;
+  return unscheduled?.message ? { message: unscheduled.message } : {};
 }

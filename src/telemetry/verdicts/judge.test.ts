@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { boardRestartsCondition } from "#api/kinds/pod-disruption.ts";
 import { formatTime } from "#api/meta/time.ts";
-import { describeMissingPath } from "#api/rules/missing-path.ts";
 import { verdictText } from "#protocol/telemetry/verdict.ts";
 import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import { makePod } from "#test/support/client/objects.ts";
@@ -66,7 +65,7 @@ const crashing = pod({ ready: -20, state: waiting("CrashLoopBackOff"), lastState
 const waitingForPath = (seconds: number) =>
   pod({
     ready: -seconds,
-    state: { waiting: { reason: "ContainerCreating", message: `${describeMissingPath("/run/bus")}, so…` } },
+    state: { waiting: { reason: "ContainerCreating", missingPath: "/run/bus" } },
     volumes: ["/run", "/run/bus"].map((path, index) => ({ name: `v${index}`, hostPath: { path } })),
   });
 
@@ -105,7 +104,7 @@ describe("the verdict", () => {
       "Degraded: the fleet does not know the date",
       [],
       { desired: 0 },
-      { resource: "cronjobs", skippedRuns: { count: 0, because: "the fleet does not know the date" } },
+      { resource: "cronjobs", skippedRuns: { count: 0, because: "the fleet does not know the date", awaits: "Date" } },
     ],
     ["Down: its last run failed", [], { desired: 0 }, { resource: "cronjobs", lastRun: "failed" }],
     ["Degraded: its current run is failing", [], {}, { resource: "cronjobs", lastRun: "failing" }],

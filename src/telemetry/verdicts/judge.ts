@@ -1,6 +1,6 @@
 /** Decides whether an application works. All verdicts come from this module. Pure. */
 
-import { type SkippedRuns, unknownDateCause } from "#api/kinds/batch/cron-job.ts";
+import type { SkippedRuns } from "#api/kinds/batch/cron-job.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "#api/kinds/pod-state.ts";
 import { hasStopOrder } from "#api/rules/container-order.ts";
@@ -148,8 +148,8 @@ function jobVerdict(rollout: RolloutTelemetry, running: number, trouble: string 
 /** Counts the runs that a CronJob has skipped, while its wait lasts. */
 function addSkippedRuns(verdict: Verdict, { skippedRuns }: JudgedWorkload): Verdict {
   if (skippedRuns?.because === undefined) return verdict;
-  const { count, because } = skippedRuns;
-  const skipped = because === unknownDateCause ? because : `${count} ${count === 1 ? "run" : "runs"} skipped`;
+  const { count, because, awaits } = skippedRuns;
+  const skipped = awaits === "Date" ? because : `${count} ${count === 1 ? "run" : "runs"} skipped`;
   if (verdict.state === "Running") return { state: "Degraded", reason: skipped };
   return { ...verdict, reason: `${skipped}; ${verdict.reason}` };
 }

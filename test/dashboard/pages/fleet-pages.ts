@@ -20,6 +20,7 @@ export async function fillProblems(fixture: FixtureFleet): Promise<void> {
       owner,
       status: "CrashLoopBackOff",
       message: "the container bridge has crashed",
+      crashed: "bridge",
       containers: [{ name: "bridge", image: "koenkk/zigbee2mqtt:2.1.3" }],
       ready: 0,
       restarts: 4,
@@ -154,6 +155,7 @@ export async function fillUpgrade(fixture: FixtureFleet): Promise<void> {
 const overview: Overview = {
   applications: [],
   attention: [],
+  claims: [],
   sites: [
     {
       name: "farm",

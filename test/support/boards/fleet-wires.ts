@@ -1,4 +1,3 @@
-/** Voters with fleet parts and boards that follow them, in virtual time. Any message between them may be lost. */
 import { FleetHolder } from "#agent/link/fleet-holder.ts";
 import { FleetSession } from "#agent/link/fleet-session.ts";
 import { type Audience, type BoardView, WantedTopics } from "#boards/fleet-part/board-view.ts";
@@ -6,7 +5,7 @@ import { FleetSender } from "#boards/fleet-part/fleet-sender.ts";
 import { FleetStream } from "#boards/fleet-part/fleet-stream.ts";
 import { silentLogger } from "#lib/logger.ts";
 import { seededRandom } from "#lib/random.ts";
-import { type FleetHeld, type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
 import type { FleetChange, FleetMessage, FleetQuestion } from "#protocol/fleet-part.ts";
 import { TestSliceStore } from "#test/support/agent/test-board.ts";
 import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
@@ -14,8 +13,6 @@ import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 interface WiredBoardOptions {
   readonly store?: TestSliceStore;
   readonly isMetered?: boolean;
-  /** Whether its `hello` is that of 0.8.0. */
-  readonly isReleased?: boolean;
 }
 
 /** What a board gets that wants these topics. */
@@ -116,7 +113,6 @@ export class WiredBoard {
   readonly held = new Map<string, string>();
   readonly objects = new Map<string, SliceObject>();
   readonly #name: string;
-  readonly #isReleased: boolean;
   readonly #holder: FleetHolder;
   readonly #session: FleetSession;
   #voter: WiredVoter | undefined;
@@ -125,7 +121,6 @@ export class WiredBoard {
 
   constructor(wires: FleetWires, name: string, options: WiredBoardOptions) {
     const { store = new TestSliceStore(), isMetered = false } = options;
-    this.#isReleased = options.isReleased === true;
     this.#name = name;
     this.store = store;
     this.#holder = new FleetHolder(store, isMetered);
@@ -175,11 +170,7 @@ export class WiredBoard {
     this.#voter = voter;
     voter.boards.set(this.#name, (payload) => this.#receive(payload));
     this.#tellConnection(true);
-    voter.sender.startSession(this.#name, this.#asSent(this.#session.stateForHello()));
-  }
-
-  #asSent(held: FleetHeld): FleetHeld {
-    return this.#isReleased ? { ...held, takesPatches: undefined } : held;
+    voter.sender.startSession(this.#name, this.#session.stateForHello());
   }
 
   disconnect(): void {
@@ -189,3 +180,6 @@ export class WiredBoard {
     this.#tellConnection(false);
   }
 }
+
+/** The view of a board that can use every entry. */
+export const wholeView: BoardView = { id: "*", has: () => true };

@@ -65,15 +65,6 @@ const webhookConversionSchema = define(
   },
 );
 
-/**
- * Empties `webhook` when the strategy is None. Early releases stored any value there, and a wrong type must not block
- * updates of other fields. The value is unused, and validation refuses a new one.
- */
-function clearUnusedWebhook(conversion: unknown): unknown {
-  const isIdle = isPlainObject(conversion) && conversion["strategy"] === "None" && conversion["webhook"] !== undefined;
-  return isIdle ? { ...conversion, webhook: {} } : conversion;
-}
-
 const customVersionSchema = define(
   `${prefix}.CustomResourceDefinitionVersion`,
   "One version of the kind.",
@@ -127,15 +118,10 @@ export const customResourceDefinitionSpecSchema = define(
     names: customNamesSchema,
     scope: z.enum(["Cluster", "Namespaced"]),
     versions: z.array(customVersionSchema),
-    conversion: z
-      .preprocess(
-        clearUnusedWebhook,
-        define(`${prefix}.CustomResourceConversion`, "How objects are converted between versions.", {
-          strategy: requiredText,
-          webhook: webhookConversionSchema.optional(),
-        }),
-      )
-      .default({ strategy: "None" }),
+    conversion: define(`${prefix}.CustomResourceConversion`, "How objects are converted between versions.", {
+      strategy: requiredText,
+      webhook: webhookConversionSchema.optional(),
+    }).default({ strategy: "None" }),
     preserveUnknownFields: flag,
   },
   { group: "The group of the kind: `example.com`.", scope: "Namespaced or Cluster.", versions: "Its versions." },

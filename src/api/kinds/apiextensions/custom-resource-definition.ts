@@ -82,14 +82,6 @@ const resource = defineResource<CustomResourceDefinition>({
   validateUpdate: validateCustomResourceDefinitionUpdate,
 });
 
-/** Removes a webhook that an early release stored with the strategy None. Otherwise the update would be refused. */
-function dropUnusedWebhook(next: CustomResourceDefinition, current: CustomResourceDefinition) {
-  const { strategy } = next.spec.conversion;
-  const before = current.spec.conversion;
-  if (strategy !== "None" || before.strategy !== "None" || before.webhook === undefined) return next;
-  return { ...next, spec: { ...next.spec, conversion: { strategy } } };
-}
-
 /** Adds the storage version to `status.storedVersions`, because objects may use it right after this write. */
 function withStorageVersion(definition: CustomResourceDefinition): CustomResourceDefinition {
   const { spec, status } = definition;
@@ -100,8 +92,6 @@ function withStorageVersion(definition: CustomResourceDefinition): CustomResourc
 
 export const customResourceDefinitionResource: Resource<CustomResourceDefinition> = {
   ...resource,
-  prepareForUpdate: (next, current) =>
-    withStorageVersion(resource.prepareForUpdate(dropUnusedWebhook(next, current), current)),
-  prepareForStatusUpdate: (next, current) =>
-    withStorageVersion(dropUnusedWebhook(resource.prepareForStatusUpdate(next, current), current)),
+  prepareForUpdate: (next, current) => withStorageVersion(resource.prepareForUpdate(next, current)),
+  prepareForStatusUpdate: (next, current) => withStorageVersion(resource.prepareForStatusUpdate(next, current)),
 };

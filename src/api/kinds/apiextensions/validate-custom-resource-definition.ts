@@ -4,7 +4,7 @@ import { validateColumns } from "../../custom/validate-columns.ts";
 import { validateStructure } from "../../custom/validate-structure.ts";
 import { type Condition, isConditionTrue } from "../../meta/condition.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
-import { type Cause, duplicate, forbidden, invalid, notSupported, required } from "../../validation/cause.ts";
+import { type Cause, duplicate, forbidden, invalid, notSupported, reportAt, required } from "../../validation/cause.ts";
 import { dns1035Label, dnsSubdomain, type TextRule } from "../../validation/names.ts";
 import { validateUnchanged } from "../../validation/object-meta.ts";
 import { validateKnownVersions, validateReviewVersions } from "../admissionregistration/review-versions.ts";
@@ -112,7 +112,7 @@ function validateVersionSchema({ schema, deprecated, deprecationWarning }: Custo
   const causes: Cause[] = [];
   const at = `${path}.schema.openAPIV3Schema`;
   const shape = schema?.openAPIV3Schema;
-  if (shape === undefined) causes.push(required(at, "schemas are required"));
+  if (shape === undefined) causes.push(reportAt(required(at, "schemas are required")));
   else {
     const type = ownValue(shape, "type");
     if (type === undefined) causes.push(required(`${at}.type`, "must not be empty at the root"));

@@ -55,17 +55,16 @@ export type CronJobSpec = z.infer<typeof cronJobSpecSchema>;
 const skippedRunsSchema = define(
   `${definitionPrefix.bramble}.SkippedRuns`,
   "The runs that were skipped during the last wait for a board. This is Bramble's addition to the kind CronJob.",
-  { count: int32Value, lastTime: time, because: text },
+  { count: int32Value, lastTime: time, because: text, awaits: z.enum(["Board", "Start", "Date"]).optional() },
   {
     count: "How many runs were skipped.",
     lastTime: "The scheduled time of the last of them.",
     because: "What the CronJob waits for; absent once the wait is over.",
+    awaits:
+      "The same for programs: a board, the start of an earlier run, or the date. Without a date, no runs are counted.",
   },
 );
 export type SkippedRuns = z.infer<typeof skippedRunsSchema>;
-
-/** The `because` of a CronJob that waits for the date. Without one, no runs can be counted. */
-export const unknownDateCause = "the fleet does not know the date";
 
 const cronJobStatusSchema = define(`${prefix}.CronJobStatus`, "The Jobs that were made.", {
   active: z.array(objectReferenceSchema).optional(),

@@ -4,7 +4,7 @@ import { ownValue } from "#lib/own-value.ts";
 import { sameJson } from "#lib/same-json.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 import { matchesLabelSelector } from "../../selectors/label-selector.ts";
-import { type Cause, invalid, required, tooLong } from "../../validation/cause.ts";
+import { type Cause, invalid, reportAt, required, tooLong } from "../../validation/cause.ts";
 import { validateAtMost, validateEach, validateText } from "../../validation/checks.ts";
 import { validateLabelSelector } from "../../validation/label-selector.ts";
 import { dnsLabel, domainPath } from "../../validation/names.ts";
@@ -54,11 +54,15 @@ function validateSelector({ metadata, spec }: Job): Cause[] {
     const own = jobPodLabels(metadata);
     for (const [key, value] of Object.entries(own))
       if (ownValue(labels, key) !== value)
-        causes.push(invalid("spec.template.metadata.labels", labels, `must be '${value}' for label '${key}'`));
+        causes.push(
+          reportAt(invalid("spec.template.metadata.labels", labels, `must be '${value}' for label '${key}'`)),
+        );
     if (!sameJson(selector, { matchLabels: { [controllerUidLabel]: metadata.uid ?? "" } }))
       causes.push(invalid("spec.selector", selector, "`selector` not auto-generated"));
   } else if (causes.length === 0 && !matchesLabelSelector(selector, labels))
-    causes.push(invalid("spec.template.metadata.labels", labels, "`selector` does not match template `labels`"));
+    causes.push(
+      reportAt(invalid("spec.template.metadata.labels", labels, "`selector` does not match template `labels`")),
+    );
   return causes;
 }
 

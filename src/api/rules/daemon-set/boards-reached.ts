@@ -2,8 +2,8 @@
 
 export const allBoardsReached = "AllBoardsReached";
 export const waitsForBoards = "RolloutWaitsForBoards";
-/** Begins the message of the only wait that has no time limit. */
-export const failedAwayWords = "the rollout waits for boards that went away while the new version was failing there";
+/** The reason of the only wait that has no time limit. */
+export const waitsForFailedBoards = "RolloutWaitsForFailedBoards";
 
 interface Condition {
   readonly type?: string | undefined;
@@ -14,13 +14,12 @@ interface Condition {
 
 /** Returns the message that names the boards a rollout waits for, or undefined if there are none. */
 export function rolloutWaitMessage(conditions: readonly Condition[] | undefined): string | undefined {
-  return conditions?.find(({ reason }) => reason === waitsForBoards)?.message;
+  return conditions?.find(({ reason }) => reason === waitsForBoards || reason === waitsForFailedBoards)?.message;
 }
 
 /** Like `rolloutWaitMessage`, but only for a wait that does not end by itself. */
 export function endlessWaitMessage(conditions: readonly Condition[] | undefined): string | undefined {
-  const message = rolloutWaitMessage(conditions);
-  return message?.startsWith(failedAwayWords) ? message : undefined;
+  return conditions?.find(({ reason }) => reason === waitsForFailedBoards)?.message;
 }
 
 /** Returns the message that names the boards an update has not reached, or undefined if there are none. */

@@ -13,7 +13,7 @@ export function versionOfPod({ metadata }: Pick<ApiObject, "metadata">): string 
 
 /**
  * Hashes a pod template for the label of its pods. Pod defaults are applied first, so the hash is the same whether or
- * not the template contains them, as templates stored by earlier releases do.
+ * not the template contains them.
  */
 export function templateHash({
   spec: { template },

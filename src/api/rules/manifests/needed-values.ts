@@ -70,7 +70,7 @@ function listEarlierRevisions(workload: PlainObject, facts: WorkloadFacts): read
   const revisions = revisionsOf(resource, facts[resource], uid);
   const others = revisions.filter(({ template }) => !sameJson(template, spec.template));
   const hasRevision = status?.observedGeneration === generation && !("paused" in spec && spec.paused);
-  // The ReplicaSet of an earlier release may spell the same template otherwise.
+  // A ReplicaSet may spell the same template otherwise, such as with the defaults of pods.
   return hasRevision && others.length === revisions.length ? others.slice(0, -1) : others;
 }
 

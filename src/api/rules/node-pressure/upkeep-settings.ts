@@ -41,7 +41,7 @@ export const defaultUpkeep: UpkeepSettings = {
     "pid.available": "10%",
   },
   imageGc: { highPercent: lifetimes.images.fullPercent, lowPercent: 80 },
-  // 78Mi plus the eviction threshold is 128Mi, the reserve of earlier releases, so existing pods still fit.
+  // 78Mi plus the eviction threshold is 128Mi. With a larger reserve, running pods might not fit any more.
   systemReserved: { memoryBytes: 78 * mebibyte, storageBytes: 512 * mebibyte },
   containerLog: { fileBytesMax: lifetimes.containerLog.fileBytes },
   keptLogs: { bytesMax: lifetimes.keptLogs.totalBytes, ageMsMax: lifetimes.keptLogs.ageMs },

@@ -1,6 +1,6 @@
 /**
- * Records that the author of the OIDC settings was authorized. In releases without OIDC, anyone with write access to
- * the namespace's ConfigMaps could create this one, and it must not take effect after an upgrade.
+ * Records that the author of the OIDC settings was authorized. A ConfigMap of that name which was stored without
+ * this check must not take effect.
  */
 import { createHash } from "node:crypto";
 import type { ReplicatedStore } from "#replication/ports.ts";

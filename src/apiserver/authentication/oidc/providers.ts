@@ -86,7 +86,7 @@ export class Providers {
 
 /**
  * Returns a problem if the rights of the settings' author were never checked. Stored provider keys count as proof of
- * that check, because older releases kept no record of it.
+ * that check, because only admitted settings get any.
  */
 async function findAuthorProblem(
   text: string | undefined,
@@ -96,5 +96,5 @@ async function findAuthorProblem(
 ): Promise<string | undefined> {
   if (await areAdmitted(store, text)) return undefined;
   for (const provider of providers) if ((await stored.read(provider)) !== undefined) return undefined;
-  return "has no effect: an earlier release stored it without a record that its author was allowed to. Delete it and create it again";
+  return "has no effect: it was stored without a record that its author was allowed to. Delete it and create it again";
 }

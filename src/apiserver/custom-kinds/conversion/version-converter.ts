@@ -2,16 +2,18 @@
  * Brings stored objects of custom kinds to another version, by the webhook that their definition names. Each object is
  * converted once for all readers, and again when it or the definition has changed.
  */
+
 import { ApiError } from "#api/api-error.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { parseObject } from "#api/parse-object.ts";
 import { type AnyResource, apiVersionOfResource } from "#api/resource.ts";
 import { causesText } from "#api/validation/cause.ts";
 import { messageOf } from "#lib/errors.ts";
+import { currentFormat } from "#migrations/contract/format.ts";
 import { type Revision, revision } from "#store/types.ts";
 import type { Extensions } from "../../extensions/extensions.ts";
 import { callWebhook } from "../../extensions/webhook-call.ts";
-import { decodeObject, encodeObject } from "../../storage/object-codec.ts";
+import { decodeObject, encodeObject, splitStoredLines } from "../../storage/object-codec.ts";
 import { encodeConversionReview, parseConversionResponse } from "./conversion-review.ts";
 
 const timeoutSeconds = 30;
@@ -102,11 +104,11 @@ function pruneUnknownFields(to: AnyResource, object: ApiObject): ApiObject {
   return parsed.value;
 }
 
-/** Whether a stored value has the version `to`. Values begin with their type, except one-line ones of old releases. */
+/** Whether a stored value has the version `to`. A value of today's format begins with its type. */
 function isInVersion(value: string, to: AnyResource): boolean {
   const apiVersion = apiVersionOfResource(to);
   if (value.startsWith(`${JSON.stringify({ kind: to.kind, apiVersion }).slice(0, -1)},`)) return true;
-  return !value.includes("\n") && decodeObject(value, noRevision).apiVersion === apiVersion;
+  return splitStoredLines(value).format < currentFormat && decodeObject(value, noRevision).apiVersion === apiVersion;
 }
 
 async function awaitBatchElement(batch: Promise<readonly string[]>, index: number): Promise<string> {

@@ -12,7 +12,7 @@ export interface LogOptions {
   readonly tailLines?: number;
   /** The earliest time of the lines to send, in milliseconds since 1970. */
   readonly sinceMs?: number;
-  /** The same as an age, for boards whose clock differs. Those of 0.7.0 know only `sinceMs`. */
+  /** Or their greatest age, which the board judges by its own clock. */
   readonly sinceSeconds?: number;
   readonly limitBytes?: number;
 }
@@ -20,7 +20,7 @@ export interface LogOptions {
 const kind = { group: "", kind: "PodLogOptions" };
 
 /** Parses the options. `insecureSkipTLSVerifyBackend` is accepted but has no effect. Throws `ApiError`. */
-export function parseLogOptions(query: URLSearchParams, nowMs: number): LogOptions {
+export function parseLogOptions(query: URLSearchParams): LogOptions {
   const flag = (name: string) => {
     const value = parseGoBoolean(query.get(name) ?? undefined);
     if (value === undefined) throw ApiError.badRequest(`${name}: "${query.get(name)}" is neither true nor false`);
@@ -30,17 +30,16 @@ export function parseLogOptions(query: URLSearchParams, nowMs: number): LogOptio
   const tailLines = parseIntegerParameter(query, "tailLines");
   const limitBytes = parseIntegerParameter(query, "limitBytes");
   const sinceSeconds = parseIntegerParameter(query, "sinceSeconds");
-  const sinceTime = parseTimeParameter(query, "sinceTime");
+  const sinceMs = parseTimeParameter(query, "sinceTime");
   const causes = [
     ...validateMinimum("tailLines", tailLines, 0, "must be greater than or equal to 0"),
     ...validateMinimum("limitBytes", limitBytes, 1, "must be greater than 0"),
     ...validateMinimum("sinceSeconds", sinceSeconds, 1, "must be greater than 0"),
-    ...(sinceSeconds !== undefined && sinceTime !== undefined
+    ...(sinceSeconds !== undefined && sinceMs !== undefined
       ? [forbidden("sinceTime", "at most one of `sinceTime` or `sinceSeconds` may be specified")]
       : []),
   ];
   if (causes.length > 0) throw ApiError.invalid(kind, "", causes);
-  const sinceMs = sinceSeconds === undefined ? sinceTime : nowMs - sinceSeconds * 1000;
   return {
     container: query.get("container") ?? "",
     follow: flag("follow"),

@@ -14,7 +14,7 @@ export function buildLogEndRequest(
   container: string,
   options: { readonly tailLines: number; readonly previous: boolean },
 ): BoardLogRequest {
-  const usual = parseLogOptions(new URLSearchParams({ limitBytes: "65536" }), 0);
+  const usual = parseLogOptions(new URLSearchParams({ limitBytes: "65536" }));
   return { ...usual, ...options, type: "log", namespace, pod: name, uid, container };
 }
 

@@ -2,7 +2,6 @@
 import { ApiError } from "#api/api-error.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { Clock } from "#lib/clock.ts";
-import { epochMs } from "#lib/dates.ts";
 import type { BoardStream, BoardStreams, StreamRequest } from "#protocol/board-stream.ts";
 import { boardErrorToApi, toApiError } from "../board-refusal.ts";
 import { containerStatus, findContainer, requirePodBoard } from "../find-container.ts";
@@ -34,10 +33,10 @@ export interface LogClient {
 
 /** Opens a container's log, and returns a function that streams it to a client. Throws `ApiError`. */
 export async function openLog(
-  { objects, boards, clock }: LogSources,
+  { objects, boards }: LogSources,
   { namespace, pod: name, query, signal }: LogRequest,
 ): Promise<(client: LogClient) => Promise<void>> {
-  const { container: asked, ...options } = parseLogOptions(query, epochMs(clock.now()));
+  const { container: asked, ...options } = parseLogOptions(query);
   const pod = await objects.getPod({ namespace, name }, signal);
   const board = requirePodBoard(pod);
   const container = findContainer(pod, asked);

@@ -36,7 +36,7 @@ it("removes an offline board with a warning, and refuses a connected one", async
     { ...bridge, ...waiting, node: "b1" },
     { ...bridge, ...empty, node: "b2", isOffline: true },
   ];
-  const request = async () => ({ status: 200, body: { applications: [], attention: [], bridges } });
+  const request = async () => ({ status: 200, body: { applications: [], attention: [], claims: [], bridges } });
   const fleet = connectionTo({ request, watch: vi.fn() });
   const warnings: string[] = [];
   const io = { err: (text: string) => void warnings.push(text) };

@@ -12,7 +12,7 @@ import { boardMounts } from "#platform/host/volumes/board-mounts.ts";
 import { nodeObject, podObject, TestBoard } from "#test/support/agent/test-board.ts";
 import { converted, convertToPod } from "#test/support/capabilities/compose/contract/converted.ts";
 
-const engine = await openRuntime(engineSocketPath(process.env), { makesBareSandboxes: true });
+const engine = await openRuntime(engineSocketPath(process.env));
 const soon = { timeout: 60_000, interval: 200 };
 let board: TestBoard;
 

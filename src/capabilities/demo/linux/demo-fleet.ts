@@ -13,7 +13,6 @@ import type { Logger } from "#lib/logger.ts";
 import type { Board } from "#platform/board/board.ts";
 import { BoardCredentials } from "#platform/board/board-credentials.ts";
 import { FleetDirectory, type FleetFiles } from "#platform/host/fleet-directory.ts";
-import { bramble } from "#platform/host/release.ts";
 import { systemClock, systemRandom } from "#platform/host/system-clock.ts";
 import { createKeyAndCsr } from "#platform/pki/board-key.ts";
 import { type AuthorityPems, createFleetAuthority, openFleetAuthority } from "#platform/pki/fleet-authority.ts";
@@ -171,7 +170,6 @@ async function prepareBoard(node: string, pems: AuthorityPems): Promise<FleetFil
       voters: [],
       members: [],
       bootstrap: false,
-      firstVersion: bramble.version,
     },
     pki: { caPem, certificatePem: `${certificatePem.trim()}\n${caPem}`, keyPem },
   };

@@ -1,6 +1,6 @@
 /** Reads and writes the documents of the OCI Image Format, and Docker's older ones of the same shape. Pure. */
 import { z } from "zod";
-import { FetchError } from "#agent/ports/images.ts";
+import { FetchError, NoBuildError } from "#agent/ports/images.ts";
 import { digestSchema } from "#api/rules/images/image-build.ts";
 import { jsonAs } from "#lib/parse-json.ts";
 import { runnableArchitectures } from "../contract/architectures.ts";
@@ -102,7 +102,7 @@ export function chooseForArchitecture<T extends { readonly platform?: Platform |
 
 export function noBuildError(architecture: string, built: readonly string[]): FetchError {
   const others = built.length === 0 ? "" : `, only for ${built.join(" and ")}`;
-  return new FetchError("final", `the image has no build for this board's architecture, ${architecture}${others}`);
+  return new NoBuildError("final", `the image has no build for this board's architecture, ${architecture}${others}`);
 }
 
 export function serializeManifest(config: Blob, layers: readonly Blob[]): string {

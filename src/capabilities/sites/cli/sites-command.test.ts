@@ -6,7 +6,7 @@ import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.
 it("calls the applications of a site as pages do", async () => {
   const till = { namespace: "shop", resource: "daemonsets", name: "till" };
   const screen = { namespace: "shop", resource: "daemonsets", name: "screen" };
-  const running = { verdict: { state: "Running" as const }, ready: 1, desired: 1, addresses: [] };
+  const running = { verdict: { state: "Running" as const }, ready: 1, desired: 1, addresses: [], offlineBoards: [] };
   const applications = [till, screen].map((each) => ({ ...each, boards: ["b1"], failover: "it stops" }));
   const body: Overview = {
     applications: [
@@ -14,6 +14,7 @@ it("calls the applications of a site as pages do", async () => {
       { ...screen, ...running, application: { type: "compose", name: "kiosk" } },
     ],
     attention: [],
+    claims: [],
     sites: [{ name: "barn", alertAfterMs: 0, hasMajority: false, boards: [], applications }],
   };
   const api: ApiTransport = { request: async () => ({ status: 200, body }), watch: () => expect.unreachable() };

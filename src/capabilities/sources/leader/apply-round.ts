@@ -7,7 +7,6 @@ import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
 import { applyOrderOf, planPrune, sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { unservedKindError } from "#api/rules/manifests/unserved-kind.ts";
 import type { SendRequest } from "#api/send-request.ts";
-import { parseStatusCause } from "#api/validation/cause.ts";
 import { pathSegment } from "#api/validation/names.ts";
 import { isFailedComposeJob } from "#capabilities/compose/contract/failed-services.ts";
 import { mayAwaitNetworkOwner, networkRequest } from "#capabilities/compose/contract/networks.ts";
@@ -305,7 +304,7 @@ function describeRefusal(thrown: unknown, { spec }: ManifestSource): string {
   if (thrown instanceof UsageError) return thrown.message;
   if (!(thrown instanceof ApiError) || ["ServerTimeout", "Timeout"].includes(thrown.reason)) throw thrown;
   const message = thrown.message.replace(/^.* strict decoding error: |^\S+ "[^"]*" is invalid: /, "");
-  const lacksRight = thrown.reason === "Forbidden" && / cannot \w+ resource /.test(message);
+  const lacksRight = thrown.details?.missingRight?.resource !== undefined;
   return lacksRight
     ? `${message}: bind a role with that right to the ServiceAccount ${spec.serviceAccountName}`
     : message;
@@ -313,9 +312,8 @@ function describeRefusal(thrown: unknown, { spec }: ManifestSource): string {
 
 function findInvalidField(thrown: unknown): string | undefined {
   if (!(thrown instanceof ApiError)) return undefined;
-  const [{ field = undefined, message = "" } = {}] = thrown.details?.causes ?? [];
-  if (field !== undefined) return parseStatusCause({ field, message }).field;
-  return /unknown field "([^"]+)"/.exec(thrown.message)?.[1];
+  const [cause] = thrown.details?.causes ?? [];
+  return (cause?.inManifest ?? cause)?.field;
 }
 
 function appliedObjectKey({ apiVersion, kind, namespace = "", name, uid }: AppliedObject): string {

@@ -39,7 +39,7 @@ export interface BoardFacts {
 export async function readBoardFacts(client: ApiClient, name: string): Promise<BoardFacts> {
   const api = client.transport;
   const { voters } = await fetchVoters(api);
-  const recordedVoters = (await fetchCertificates(createSender(api)))?.voters ?? [];
+  const recordedVoters = (await fetchCertificates(createSender(api))).voters;
   const note = await client.find(configMapResource, lostBoardNoteName(name));
   return {
     name,

@@ -47,7 +47,7 @@ export async function finishTheftRecord(
     await writeRecord(client, await readBoardFacts(client, board), finders);
   const note = await client.find(configMapResource, lostBoardNoteName(board));
   if (note !== undefined) await client.remove(configMapResource, note);
-  for (const { key, voter, isCaller } of (await fetchCertificates(createSender(client.transport)))?.certificates ?? [])
+  for (const { key, voter, isCaller } of (await fetchCertificates(createSender(client.transport))).certificates)
     if (voter === board && !isCaller) await revokeCertificates(createSender(client.transport), { key });
 }
 

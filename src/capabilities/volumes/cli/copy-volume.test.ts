@@ -337,7 +337,7 @@ it("a promotion to another board does not count as done because an earlier one i
     watch: (...request) => api.watch(...request),
     request: async (request, signal) =>
       request.path === overviewPath
-        ? { status: 200, body: { applications: [], attention: [] } }
+        ? { status: 200, body: { applications: [], attention: [], claims: [] } }
         : api.request(request, signal),
   };
   const promote = (flags: string) =>
@@ -431,7 +431,9 @@ it("the status lists retained volumes", async () => {
   const withOverview: ApiTransport = {
     watch: (...request) => api.watch(...request),
     request: async (request) =>
-      request.path === overviewPath ? { status: 200, body: { applications: [], attention: [] } } : api.request(request),
+      request.path === overviewPath
+        ? { status: 200, body: { applications: [], attention: [], claims: [] } }
+        : api.request(request),
   };
   const status = (line: string) =>
     brambleCommand(line, { actions: { connect: async () => connectionTo(withOverview) } });

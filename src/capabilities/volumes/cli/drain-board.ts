@@ -69,7 +69,9 @@ export async function runDrain(
 ): Promise<DrainStatus> {
   const send = session.request.bind(session);
   const order: DrainOrder = { ...choices, id: (await readDrain(send, board)).nextId, archive: "IfNeeded" };
-  if (await retryUntilVoterAnswers(session, () => orderDrain(send, board, order)).catch(ignoreForbidden)) {
+  if (
+    await retryUntilVoterAnswers(session, () => orderDrain(send, board, order).then(() => true)).catch(ignoreForbidden)
+  ) {
     return watchOrder<DrainStatus>(session, {
       noun: "drain",
       callOff: `bramble uncordon ${board}`,

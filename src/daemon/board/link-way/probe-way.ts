@@ -31,9 +31,11 @@ function explainFailure(way: LinkWay, thrown: unknown): string | undefined {
   if (thrown instanceof ProxyError) return thrown.message;
   if (isForeignCertificate(thrown)) return describeInspection(way);
   if (hasErrorCode(thrown, "ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL")) {
-    const inspection =
-      proxy === undefined ? "" : `. If it is newer, the proxy ${proxy} inspects TLS, and must exempt it`;
-    return `${server} takes no links of boards, like a voter before 0.9.0: upgrade it, or open its MQTT port${inspection}`;
+    const remedy =
+      proxy === undefined
+        ? "forward that port to the voter without ending TLS"
+        : `the proxy ${proxy} inspects TLS, and must exempt it`;
+    return `what answers at ${server} takes no links of boards: ${remedy}`;
   }
   if (proxy === undefined) return undefined;
   return `the proxy ${proxy} lets no TLS handshake with ${server} through (${errorCodeOf(thrown) ?? messageOf(thrown)}): see its log`;

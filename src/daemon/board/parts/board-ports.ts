@@ -26,7 +26,7 @@ export class BoardPorts implements PortGate {
   readonly #work = new Lazy(() => this.#start());
   #arbiter: PortArbiter | undefined;
   #stored: string | undefined;
-  /** What the earlier release has served, in the first process after an upgrade: `<pod uid>` and `<Service uid> 80/TCP`. */
+  /** What the board has served without a record of conflicts: `<pod uid>` and `<Service uid> 80/TCP`. */
   readonly #inherited = new Set<string>();
   #isolatedPods: readonly IsolatedPod[] | undefined;
   #hasFailed = false;
@@ -44,7 +44,7 @@ export class BoardPorts implements PortGate {
   static async open(context: SharedContext, events: BoardPortsEvents): Promise<BoardPorts> {
     const ports = new BoardPorts(context, events);
     ports.#stored = await readFile(ports.#path, "utf8").catch(() => undefined);
-    // Earlier releases have no such file, so a board with desired state but without it has just been upgraded.
+    // Without the record it is unknown who had a port first, so the pods and Services of the stored slice keep theirs.
     if (ports.#stored === undefined && context.desired.slice.value.isKnown) ports.#inheritPorts();
     else await ports.#createFile();
     return ports;

@@ -132,7 +132,7 @@ async function renewBoardCertificate(options: CertificateOptions, signal: AbortS
 }
 
 /** Returns the address that a board had when its certificate was signed. */
-export function findCertifiedAddress(certificatePem: string): string | undefined {
+function findCertifiedAddress(certificatePem: string): string | undefined {
   return /IP Address:([\d.]+)/.exec(new X509Certificate(certificatePem).subjectAltName ?? "")?.[1];
 }
 

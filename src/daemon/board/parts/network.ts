@@ -107,12 +107,7 @@ async function startBoardNetwork(context: Context): Promise<RunningPart & { read
   services.rulesChanged.subscribe(network.check);
   services.rulesChanged.subscribe(() => portGate.check());
   reporter.overwritten.subscribe(() => network.renewSessions());
-  const running = combineParts(
-    portGate,
-    network,
-    startApiRoute(context, network),
-    startNeighbours(context, network),
-  );
+  const running = combineParts(portGate, network, startApiRoute(context, network), startNeighbours(context, network));
   return { ...running, network };
 }
 

@@ -106,11 +106,9 @@ async function startPods(context: Context) {
     log.warn("cannot remove interrupted Git clones from /var/tmp", { error: messageOf(thrown) }),
   );
   const socketPath = engineSocketPath(process.env);
-  // A board that began with an earlier release may go back to it, which would restart pods with bare sandboxes.
-  const makesBareSandboxes = board.identity.firstVersion !== undefined;
   const onDamage = (damage: string): void => health.recordRepair("pods", damage);
   const onCommandFaults = (faults: readonly Fault[]): void => health.set("probes", faults);
-  const engine = await openRuntime(socketPath, { makesBareSandboxes, onDamage, onCommandFaults });
+  const engine = await openRuntime(socketPath, { onDamage, onCommandFaults });
   const logs = new PodLogs({
     ...context,
     runtime: withRestarts(engine, await RestartRecords.open(dataDir, log)),

@@ -29,7 +29,7 @@ async function startVoterNames(context: ContextFor<typeof needs>): Promise<Runni
   const { directory, identity, telemetry } = board;
   if (identity.sharedBroker !== undefined) return { stop() {} };
 
-  // Boards of earlier releases skip the names with a port, so each of them is also listed without.
+  // A name with a port counts only if it is also listed without.
   const own = [...telemetry.serverNames, ...(telemetry.forwardedServers ?? [])].join(",").toLowerCase();
   const reported = desired.slice.value.view.node(node)?.metadata.annotations?.[serverNamesAnnotation] ?? "";
   if (own !== "" || reported !== "") reporter.node.annotate({ [serverNamesAnnotation]: own });

@@ -1,5 +1,3 @@
-/** A table of credentials, each with its rights in plain words and a button that takes it away. */
-import { endedGrantNote } from "#protocol/access/account-grants.ts";
 import type { Credential } from "#protocol/access/credential.ts";
 import { administerFleet } from "../../link/administer-fleet.ts";
 import { ActionButton, showNotice } from "../../parts/actions.tsx";
@@ -80,7 +78,7 @@ function Buttons({ credential, onRevoked, onInvite }: Actions & { readonly crede
   };
   return (
     <span class="actions">
-      {grant !== undefined && !holder.includes(endedGrantNote) && (
+      {grant !== undefined && credential.hasEnded !== true && (
         <button type="button" class="button" onClick={() => onInvite({ name: grant, namespace: roles[0]?.namespace })}>
           New link
         </button>

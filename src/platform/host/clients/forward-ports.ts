@@ -12,8 +12,6 @@ import { LocalListeners } from "./local-listeners.ts";
 import type { KubeconfigUser } from "./read-kubeconfig.ts";
 import { openVoterSocket } from "./voter-socket.ts";
 
-/** Voters before release 0.7.0 have only the second protocol. */
-const protocols = [halfCloseProtocol, "v4.channel.k8s.io"];
 const dataChannel = 0;
 /** After these answers no further connection can succeed: the right or the pod is gone. */
 const finalCodes = [401, 403, 404];
@@ -61,7 +59,7 @@ export async function forwardPorts(
 /** Copies bytes in both directions until the pod's side ends, or the local one fails. */
 function forwardConnection(user: KubeconfigUser, path: string, local: Socket): Promise<void> {
   return new Promise((resolve, reject) => {
-    const remote = openVoterSocket(user, path, protocols, reject);
+    const remote = openVoterSocket(user, path, [halfCloseProtocol], reject);
     const begunChannels = new Set<number | undefined>();
     // An error closes the socket, which is handled below.
     local.on("error", () => {});
@@ -69,10 +67,7 @@ function forwardConnection(user: KubeconfigUser, path: string, local: Socket): P
       resolve();
       remote.terminate();
     });
-    remote.on("open", () => {
-      sendInput(remote, local);
-      if (remote.protocol !== halfCloseProtocol) local.on("end", () => remote.close());
-    });
+    remote.on("open", () => sendInput(remote, local));
     remote.on("message", (message: Buffer) => {
       const [channel] = message;
       // The first message of each channel only repeats the port.

@@ -68,9 +68,6 @@ async function requestRenewal(user: KubeconfigUser, server: string): Promise<X50
 }
 
 function explainRefusal(cause: unknown): string {
-  // A voter before release 0.8.0 lacks the path, and refuses an expired certificate before it looks for that.
-  if (hasStatus(cause, httpStatus.notFound) || messageOf(cause) === "Unauthorized")
-    return `this voter's release cannot do that: upgrade it, or ${replaceKubeconfigAdvice}`;
   return hasStatus(cause, httpStatus.unauthorized)
     ? `${messageOf(cause)}: ${replaceKubeconfigAdvice}`
     : messageOf(cause);

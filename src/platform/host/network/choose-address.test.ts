@@ -24,21 +24,18 @@ function linksOf(texts: readonly string[]): Links {
 type Step = readonly [readonly string[], string];
 
 /** The board begins at the address of the first step, unless `start` names another. */
-function expectSteps(
-  steps: readonly Step[],
-  start: { known?: KnownAddress[] | undefined; current?: string; first?: string; isVoter?: boolean } = {},
-): void {
+function expectSteps(steps: readonly Step[], start: { known?: KnownAddress[]; current?: string } = {}): void {
   let current = start.current ?? steps[0]?.[1] ?? "";
-  let known: readonly KnownAddress[] | undefined = "known" in start ? start.known : [{ address: current }];
+  let known: readonly KnownAddress[] = start.known ?? [{ address: current }];
   for (const [texts, expected] of steps) {
     const links = linksOf(texts);
     // The board moves at most once for each change.
     for (let look = 0; look < 3; look += 1) {
-      known = updateKnownAddresses(known, current, start.first, links, start.isVoter ?? false);
+      known = updateKnownAddresses(known, current, links);
       current = chooseAddress(known, current, links, true) ?? current;
       expect(current, texts.join(", ")).toBe(expected);
     }
-    expect(known?.length).toBeLessThanOrEqual(8);
+    expect(known.length).toBeLessThanOrEqual(8);
   }
 }
 
@@ -94,28 +91,6 @@ describe("a board's address", () => {
   ])("%s", (_, steps) => expectSteps(steps));
 });
 
-describe("a board of 0.8.0", () => {
-  const known = undefined;
-
-  it("takes its address for its own, also during an outage", () => {
-    expectSteps([atHome, onVpn, atHome], { known });
-    expectSteps([onVpn, atHome], { known, current: "192.168.1.11" });
-  });
-
-  it("leaves a stopgap for the first address that its files name", () => {
-    const first = "192.168.1.11";
-    expectSteps([onVpn, atHome], { known, first });
-    expectSteps([[[cable, wifi], first]], { known, first, current: "192.168.1.12" });
-    expectSteps([[[cable, wifi], first]], { known, first: "192.168.1.12" });
-  });
-
-  it("returns to the VPN's address with which it became a voter", () => {
-    const first = "100.101.7.1";
-    const withVpn: Step = [[cable, vpn], first];
-    expectSteps([withVpn, [[cable], "192.168.1.11"], withVpn], { known, first, isVoter: true });
-  });
-
-  it("keeps a VPN's address that may have been chosen, but does not return to it", () => {
-    expectSteps([[[cable, vpn], "100.101.7.1"], [[cable], "192.168.1.11"], atHome], { known });
-  });
+it("a board with an empty list keeps a VPN's address that may have been chosen, but does not return to it", () => {
+  expectSteps([[[cable, vpn], "100.101.7.1"], [[cable], "192.168.1.11"], atHome], { known: [] });
 });

@@ -5,7 +5,7 @@
 import { isPrivate } from "#lib/ipv4.ts";
 import type { KnownAddress } from "../known-addresses.ts";
 import { commonPrefixLength, findCurrentAddress } from "./current-address.ts";
-import { defaultLink, defaultLinks } from "./default-link.ts";
+import { defaultLinks } from "./default-link.ts";
 import { type Interfaces, isOnLan, outwardAddresses } from "./own-address.ts";
 
 export interface Links {
@@ -19,38 +19,12 @@ const knownMax = 8;
 /** Addresses that share so many bits count as those of one LAN. */
 const lanBits = 24;
 
-/**
- * Returns the list for a board that is at `current`. `known` is undefined if the board has none yet, as after 0.8.0.
- * `first` is the earliest address that its other files still name.
- */
-export function updateKnownAddresses(
-  known: readonly KnownAddress[] | undefined,
-  current: string,
-  first: string | undefined,
-  links: Links,
-  isVoter: boolean,
-): readonly KnownAddress[] {
-  // Unlike a certificate, a voter's log keeps its first address after a move. So a tunnel's address there was chosen.
-  if (known === undefined && isVoter && first === current) return noteAddress([{ address: current }], current, links);
-  const mustInfer = known === undefined || (known.length === 0 && linkOf(current, links.interfaces) !== undefined);
-  return noteAddress(mustInfer ? inferOwnAddress(current, first, links) : known, current, links);
-}
-
-/**
- * 0.8.0 may have left the board at a stopgap, so its first address is its own if that is on a better link. The list stays
- * empty if there is only a tunnel's address, which a person may have chosen or not.
- */
-function inferOwnAddress(current: string, first: string | undefined, { interfaces, routes }: Links): KnownAddress[] {
-  const rank = (address: string) => {
-    if (!isOnLan(address, interfaces)) return 0;
-    return linkOf(address, interfaces) === defaultLink(routes) ? 2 : 1;
-  };
-  if (first !== undefined && rank(first) > rank(current)) return [{ address: first, link: linkOf(first, interfaces) }];
-  return linkOf(current, interfaces) !== undefined && rank(current) === 0 ? [] : [{ address: current }];
-}
-
 /** Makes `current` the end of the list, and so drops the stopgaps that the board has left. */
-function noteAddress(known: readonly KnownAddress[], current: string, links: Links): readonly KnownAddress[] {
+export function updateKnownAddresses(
+  known: readonly KnownAddress[],
+  current: string,
+  links: Links,
+): readonly KnownAddress[] {
   const link = linkOf(current, links.interfaces);
   if (link === undefined) return known;
   const same = known.findIndex(({ address }) => address === current);

@@ -1,8 +1,8 @@
-import { type NetworkOptions } from "#platform/host/network/start-network.ts";
-import { createDoorbell } from "#platform/wireguard/doorbell.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { NetworkProbes } from "#network/ports.ts";
 import { routeCounts } from "#platform/host/network/network-probes.ts";
+import type { NetworkOptions } from "#platform/host/network/start-network.ts";
+import { createDoorbell } from "#platform/wireguard/doorbell.ts";
 import { partContext } from "#test/support/lib/part-context.ts";
 import type { BareBoard } from "./bare-board.ts";
 
