@@ -9,8 +9,6 @@ import { fieldsOf, type Unwrapped, unwrap } from "#api/meta/schema-walk.ts";
 import { findStoredDefault } from "#migrations/contract/stored-defaults.ts";
 import { omitEmptyFields } from "./protobuf/numbered-fields.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
-
 interface FieldRule {
   readonly schema: Unwrapped;
   /** The value that an omitted field gets. Undefined if zero and omitted mean different things for this field. */

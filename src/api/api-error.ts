@@ -1,3 +1,4 @@
+/** Refusals of the API: a closed set of reasons, each with its status code, rendered as a `Status` in one place. */
 import { type ApiStatus, type RefusalStatus, refusalStatusSchema } from "./meta/status.ts";
 import { type Cause, causesText, statusCause } from "./validation/cause.ts";
 

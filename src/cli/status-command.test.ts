@@ -108,9 +108,15 @@ describe("bramble status", () => {
     const problem = { id: "a", title: "web \u001b[2Jcrashes", advice: "Read its log.", since: "2026-01-01T00:00:00Z" };
     const overview: OwnNode["overview"] = {
       applications: [
-        { ...web, verdict: { state: "Down", reason: "shed is\noffline" }, addresses: ["http://web.home/"] },
+        {
+          ...web,
+          verdict: { state: "Down", reason: "shed is\noffline" },
+          addresses: ["http://web.home/"],
+          offlineBoards: [],
+        },
       ],
       attention: [{ ...problem, severity: "critical" }],
+      claims: [],
     };
     const { code, out } = await brambleCommand("status", { actions: { ownNode: answering({ ...own, overview }) } });
     expect(out).toMatch(/^default +app\/web +0\/2 +Down: shed is offline +http:\/\/web\.home\/$/m);

@@ -79,7 +79,7 @@ export async function showApplicationStatus(
   const all = overviewOfNamespace(overview, namespace);
   // A problem that names no workload, such as that of a claim, may be the application's.
   const attention = all.attention.filter(({ application }) => application === undefined || isOwn(application));
-  const text = overviewText({ applications: all.applications.filter(isOwn), attention }, [], io.nowMs());
+  const text = overviewText({ applications: all.applications.filter(isOwn), attention, claims: [] }, [], io.nowMs());
   const idle = `${name} in the namespace ${namespace} has no workload that runs or is about to`;
   io.out(text.trimStart() || `${idle}. \`bramble get apps -A\` lists all namespaces.\n`);
 }

@@ -1,3 +1,4 @@
+/** Real boards on a LAN, without an engine, whose addresses change while they run and while they are off. */
 import { join } from "node:path";
 import { describe, expect, it, vi } from "vitest";
 import { FleetDirectory } from "#platform/host/fleet-directory.ts";

@@ -9,13 +9,13 @@ import { z } from "zod";
 import { boardLabel } from "#api/volume-names.ts";
 import { beginWithAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { successBody } from "#client/reply.ts";
-import { dismissEarlierRelease } from "#daemon/recovery/dismiss-earlier-release.ts";
 import { openCredentials } from "#daemon/rekey/board-rekeys.ts";
 import { assert } from "#lib/assert.ts";
 import { silentLogger } from "#lib/logger.ts";
 import { systemClock, systemRandom } from "#platform/host/system-clock.ts";
 import { dismissalPath, recoveryPath, rivalPath, voterLogPath } from "#protocol/recovery-exchange.ts";
 import { waitUntil } from "#test/lab/wait-until.ts";
+import { sendImpossibleHeartbeat } from "#test/support/daemon/impossible-heartbeat.ts";
 import { machineMsMax, startMachines, startThreeMachines, type VoterMachine } from "#test/support/voter-machine.ts";
 
 const timeout = 900_000;
@@ -122,8 +122,7 @@ it("refuses while another survivor does not tell how far its log goes", { timeou
     expect([code, (await b2.directory.readIdentity()).voterId]).toEqual([1, voterId]);
   }
 
-  // A release before 0.8.0 does not know the request.
-  answer = (response) => response.writeHead(404, json).end("{}");
+  answer = (response) => response.writeHead(200, json).end(JSON.stringify({ term: 0, index: 0, missing: [] }));
   expect(await recover(b2)).toContain("b2 is now the only voter");
 });
 
@@ -139,19 +138,6 @@ it("of two recovered fleets, the one with more changes goes on", { timeout }, as
   await b2.start();
   await expectToStandAside(b2);
   await b3.waitForVoters(["b3"]);
-
-  // A voter of an earlier release gets only a heartbeat, which every release treats as this one does.
-  await b3.kill();
-  await b1.start();
-  const identity = await b3.directory.readIdentity();
-  const { voterId: to } = await b1.directory.readIdentity();
-  assert(identity.voterId !== undefined && to !== undefined, "both are voters");
-  const environment = { clock: systemClock, random: systemRandom, log: silentLogger };
-  const sender = { identity, credentials: await openCredentials(b3.directory), environment };
-  await dismissEarlierRelease(sender, { from: identity.voterId, to, broker: `${b1.address}:${identity.ports.mqtt}` });
-  await waitUntil("b1 ends", machineMsMax, () => !b1.isRunning);
-  await Promise.all([b1.start(), b3.start()]);
-  await expectToStandAside(b1);
 });
 
 it("the certificate of a removed voter ends no voter", { timeout, tags: "long" }, async () => {
@@ -172,7 +158,7 @@ it("the certificate of a removed voter ends no voter", { timeout, tags: "long" }
   expect((await b2.request({ method: "POST", path: rivalPath, body }, pki)).status).toBe(403);
   const { voterId: to } = await b2.directory.readIdentity();
   assert(identity.voterId !== undefined && to !== undefined, "both were voters");
-  await dismissEarlierRelease(sender, { from: identity.voterId, to, broker: `${b2.address}:${identity.ports.mqtt}` });
+  await sendImpossibleHeartbeat(sender, { from: identity.voterId, to, broker: `${b2.address}:${identity.ports.mqtt}` });
   // A write needs both voters that are left.
   await write(b2, "still-a-voter");
   expect(await readdir(b2.directory.path)).not.toContain("quarantine");

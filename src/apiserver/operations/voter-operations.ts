@@ -11,7 +11,13 @@ import { OperationalError, UsageError } from "#lib/errors.ts";
 import type { Logger } from "#lib/logger.ts";
 import { type FleetVoters, invitationSchema, voterReferenceSchema } from "#protocol/operations-exchange.ts";
 import { whyNotRemovable } from "#protocol/voter-removal.ts";
-import type { Member, ReplicatedStore, VoterId, VoterOperations } from "#replication/ports.ts";
+import {
+  type Member,
+  NoLeaderError,
+  type ReplicatedStore,
+  type VoterId,
+  type VoterOperations,
+} from "#replication/ports.ts";
 import { readVoterOnly } from "../joining/read-voter-only.ts";
 import { invitationKey, invitationPrefix } from "../joining/voter-invitation.ts";
 import { objectKey } from "../storage/object-key.ts";

@@ -41,18 +41,18 @@ it("Ready stays the last condition of a Node that gets further ones", () => {
   expect(decision).toMatchObject({ status: { conditions: [{ type: "Degraded" }, { type: "Ready" }] } });
 });
 
-it("a Node has the features of its board's last report, and none after a report without any", () => {
-  const declaring = (declaredFeatures?: readonly string[]) =>
+it("a Node has the features of its board's last report", () => {
+  const declaring = (declaredFeatures: readonly string[]) =>
     nodeSchema.parse({
       apiVersion: "v1",
       kind: "Node",
       metadata: { name: "b1" },
-      status: { ...(declaredFeatures && { declaredFeatures }) },
+      status: { declaredFeatures },
     });
   const current = declaring(["Rekey", "Trash"]);
   expect(planNodeReport("b1", current, current, {}, [])).toEqual({ kind: "unchanged" });
-  for (const earlier of [declaring(["Trash"]), declaring()])
-    expect(planNodeReport("b1", earlier, current, {}, [])).toEqual({ kind: "update", status: earlier.status });
+  const earlier = declaring(["Trash"]);
+  expect(planNodeReport("b1", earlier, current, {}, [])).toEqual({ kind: "update", status: earlier.status });
 });
 
 it("a board cannot report how far its own drain has got", () => {

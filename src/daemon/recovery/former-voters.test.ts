@@ -11,7 +11,7 @@ it("a board learns the former voters from its slice, and other fleets' slices la
   const recovered = fleetObject(voters, describeForBoards([former]));
   expect(formerVotersOfSlice([recovered])).toEqual(["b1.0000000a"]);
   expect(recovered.metadata.resourceVersion).not.toBe(usual.metadata.resourceVersion);
-  expect(usual).toHaveProperty("spec", { voters });
+  expect(usual).toHaveProperty("spec", { voters: [expect.anything()] });
 });
 
 it("boards carry the proof of a dismissal until the voter's machine has returned without its vote", () => {

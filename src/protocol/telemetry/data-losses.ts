@@ -58,7 +58,7 @@ export interface Loss {
 export function listLosses(
   node: string,
   {
-    claims = [],
+    claims,
     paths = [],
     directories = [],
     bridges = [],

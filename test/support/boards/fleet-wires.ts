@@ -1,3 +1,4 @@
+/** Voters with fleet parts and boards that follow them, in virtual time. Any message between them may be lost. */
 import { FleetHolder } from "#agent/link/fleet-holder.ts";
 import { FleetSession } from "#agent/link/fleet-session.ts";
 import { type Audience, type BoardView, WantedTopics } from "#boards/fleet-part/board-view.ts";
@@ -127,10 +128,9 @@ export class WiredBoard {
     const link = {
       send: async (_kind: string, payload: Uint8Array) => {
         const question: FleetQuestion = JSON.parse(new TextDecoder().decode(payload));
-        const asked = question.type === "compare" ? { ...question, held: this.#asSent(question.held) } : question;
         const voter = this.#voter;
         wires.carry(question, () => {
-          if (this.#voter === voter) voter?.sender.answer(name, asked);
+          if (this.#voter === voter) voter?.sender.answer(name, question);
         });
       },
       onMessage: (handler: (kind: "fleet", payload: Uint8Array) => void) => {

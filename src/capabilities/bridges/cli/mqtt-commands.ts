@@ -53,7 +53,7 @@ async function readBridges(fleet: FleetConnection, { namespace = fleet.namespace
   } catch (thrown) {
     if (!(thrown instanceof ApiError && thrown.reason === "Forbidden")) throw thrown;
     const { items } = await new ApiClient(fleet.api).list(mqttBridgeResource, { namespace });
-    return { namespace, applications: [], attention: [], bridges: items.flatMap(listBoardSummaries) };
+    return { namespace, applications: [], attention: [], claims: [], bridges: items.flatMap(listBoardSummaries) };
   }
 }
 

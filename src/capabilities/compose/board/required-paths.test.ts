@@ -33,6 +33,7 @@ it.each([
   const { bench, path, readState, untilRuns } = await startKiosk("create_host_path: false");
   await bench.advanceUntil("it waits", () => readState()?.waiting?.message !== undefined);
   expect(readState()?.waiting?.message).toContain(`${path} does not exist on this board, so the pod waits`);
+  expect(readState()?.waiting?.missingPath).toBe(path);
   expect(existsSync(path)).toBe(false);
   create(path);
   await untilRuns();

@@ -131,11 +131,6 @@ async function renewBoardCertificate(options: CertificateOptions, signal: AbortS
   environment.log.info("certificate renewed", { until });
 }
 
-/** Returns the address that a board had when its certificate was signed. */
-function findCertifiedAddress(certificatePem: string): string | undefined {
-  return /IP Address:([\d.]+)/.exec(new X509Certificate(certificatePem).subjectAltName ?? "")?.[1];
-}
-
 function lacksAddress({ board, membership }: CertificateOptions): boolean {
   const certificate = new X509Certificate(board.credentials.current.certificatePem);
   return certificate.checkIP(membership.identity.address) === undefined;

@@ -1,3 +1,4 @@
+/** A table of credentials, each with its rights in plain words and a button that takes it away. */
 import type { Credential } from "#protocol/access/credential.ts";
 import { administerFleet } from "../../link/administer-fleet.ts";
 import { ActionButton, showNotice } from "../../parts/actions.tsx";
@@ -69,7 +70,7 @@ function describeHolder({ id, holder }: Credential): string {
 }
 
 function Buttons({ credential, onRevoked, onInvite }: Actions & { readonly credential: Credential }) {
-  const { id, holder, roles = [] } = credential;
+  const { id, roles = [] } = credential;
   const [, grant] = /^grant\/(.+)/.exec(id) ?? [];
   const revoke = async () => {
     const advice = await credential.revoke();

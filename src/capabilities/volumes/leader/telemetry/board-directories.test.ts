@@ -33,7 +33,7 @@ function reporting(name: string, report: object, copy?: object): Node {
 
 function listOnlyOnB3(b3: Node, b1 = makeNode("b1"), volumes = [bound]): readonly string[] {
   const directories = listBoardDirectories({ nodes: [b1, b3], volumes });
-  return listLosses("b3", { directories }).map(({ subject }) => subject);
+  return listLosses("b3", { claims: [], directories }).map(({ subject }) => subject);
 }
 
 it("lists retained volumes, and those made by hand", () => {
