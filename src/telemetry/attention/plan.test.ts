@@ -157,7 +157,7 @@ it("the rows of a board's health table are shown, hardware under its former id a
       conditions: [...(plain.status.conditions ?? []), { type: "Degraded", status: "True" as const }],
     },
   };
-  const { attentions } = look({ nodes: [reporting], ...measuring({ temperatureCelsius: 82, underVoltage: true }) });
+  const { attentions } = look({ ...measuring({ temperatureCelsius: 82, underVoltage: true }), nodes: [reporting] });
   expect(
     Array.from(attentions, ([id, { severity, title, advice }]) => `${id} ${severity}: ${title}. ${advice}`),
   ).toEqual([

@@ -6,7 +6,6 @@ import {
   definitionPrefix,
   flag,
   int32,
-  isPlainObject,
   mapOf,
   pointerText,
   requiredText,
