@@ -122,9 +122,9 @@ const onlyLowerLayers = (layer, index) => ({
 
 /** Third-party packages and Node's built-ins belong to platform and daemon; these rooms may name these few. */
 const packages = {
-  lib: "pretty-bytes|leven",
+  lib: "@prometheus-io/client|pretty-bytes|leven",
   // Patterns of custom kinds come from strangers: RE2 is linear in time.
-  api: "zod|re2js",
+  api: "croner|zod|re2js",
   "api-machinery": "zod|yaml|re2js|@marcbachmann/cel-js|age-encryption|rfc6902",
   protocol: "zod",
   apiserver: "zod|yaml|jose|ws",

@@ -13,6 +13,10 @@ const unusedPackages =
   /^(@balena\/dockerignore|@grpc\/grpc-js|@grpc\/proto-loader|protobufjs|ssh2|cpu-features|supports-color|tar-fs|thread-stream|worker-timers)$/;
 /** `connect` of mqtt, with its WebSockets and SOCKS proxies: `platform/mqtt` opens its sockets itself. */
 const unusedFiles = onAnySystem(/\/node_modules\/mqtt\/build\/lib\/connect\/index\.js$/);
+/** The parts of Prometheus' client for clusters, gateways, summaries and Node's own metrics. */
+const unusedMetrics = onAnySystem(
+  /\/@prometheus-io\/client\/lib\/(cluster|defaultMetrics|pushgateway|summary|worker)\.js$/,
+);
 const inPackage = onAnySystem(/\/node_modules\//);
 const inStreamUser = onAnySystem(/\/node_modules\/(mqtt|bl)\/(?!node_modules)/);
 const empty = { contents: "module.exports = {}" };
@@ -33,6 +37,7 @@ export const leanPackages: Plugin = {
     );
     onLoad({ filter: /./, namespace: "unused" }, () => empty);
     onLoad({ filter: unusedFiles }, () => empty);
+    onLoad({ filter: unusedMetrics }, () => empty);
     // mqtt makes this table, with `lru-cache`, for every broker that offers aliases of topics. It reads it only on request.
     onLoad({ filter: onAnySystem(/\/node_modules\/mqtt\/build\/lib\/topic-alias-send\.js$/) }, () => ({
       contents: "module.exports = class {}",

@@ -1,11 +1,13 @@
 /** Runs one controller: takes keys from its queue, reconciles each, and schedules the next try from the outcome. */
+
+import type { Counter } from "@prometheus-io/client";
 import type { AnyResource } from "#api/resource.ts";
 import { AssertionError, unreachable } from "#lib/assert.ts";
 import type { BackoffLimits } from "#lib/backoff.ts";
 import type { Clock } from "#lib/clock.ts";
 import { messageOf, TerminalError } from "#lib/errors.ts";
 import type { Logger } from "#lib/logger.ts";
-import type { Counter, MetricRegistry } from "#lib/metrics.ts";
+import type { MetricRegistry } from "#lib/metrics.ts";
 import type { Random } from "#lib/random.ts";
 import type { Work } from "#lib/work-times.ts";
 import { parseObjectKey } from "./object-cache.ts";
@@ -52,7 +54,7 @@ export class Controller {
   readonly #options: ControllerOptions;
   readonly #log: Logger;
   readonly #queue: WorkQueue;
-  readonly #counters: Readonly<Record<"done" | "retried" | "failed", Counter>> | undefined;
+  readonly #counters: Readonly<Record<"done" | "retried" | "failed", Counter.Internal>> | undefined;
   readonly #work: Work = () => `the ${this.#options.name} controller`;
   #wake: () => void = () => {};
 
@@ -129,7 +131,7 @@ export class Controller {
         this.#applyOutcome(key, outcome);
         return;
       }
-      this.#counters?.failed.add();
+      this.#counters?.failed.inc();
       if (error instanceof TerminalError) {
         this.#queue.forget(key);
         this.#log.error("reconcile failed, giving up", { key, reason: messageOf(error) });

@@ -1,7 +1,6 @@
 /** The context for creating the leader's controllers, and the extension point for capabilities. */
 
 import type { KindTable } from "#api/kind-table.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import type { ServiceRange } from "#api/services/service-range.ts";
 import type { Controller } from "#client/controller.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
@@ -26,7 +25,6 @@ export interface LeaderContext extends ControllerContext {
   readonly apiServers: ApiServersSource;
   /** The current time for schedules; undefined while the clock may be wrong. */
   readonly timeMs: () => number | undefined;
-  readonly timeZones: TimeZones;
 }
 
 /** The controllers and hooks of one capability. Created once in each term, before the informers start. */

@@ -2,7 +2,6 @@
 import { expect, it } from "vitest";
 import type { Job } from "#api/kinds/batch/job.ts";
 import { formatTime } from "#api/meta/time.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { SteadyAges } from "#lib/steady-ages.ts";
 import { makeCronJob, makeJob, makePod } from "#test/support/client/objects.ts";
 import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
@@ -21,7 +20,7 @@ const metadata = { creationTimestamp: future };
 const cronJob = makeCronJob("tick", { metadata, spec: { successfulJobsHistoryLimit: 1 } });
 
 function finishedJob(atMs: number): Job {
-  const job = buildScheduledJob(cronJob, atMs, runtimeTimeZone);
+  const job = buildScheduledJob(cronJob, atMs);
   const status = { startTime: formatTime(atMs), conditions: [{ type: "Complete", status: "True" as const }] };
   return { ...makeJob(job.metadata.name), metadata: job.metadata, status };
 }
@@ -33,7 +32,6 @@ it("a CronJob runs for the first time", () => {
     pods: [],
     isAway: () => false,
     nowMs: nowMs + 5_000,
-    timeZones: runtimeTimeZone,
   });
   expect(step).toMatchObject({ type: "start", atMs: nowMs });
 });

@@ -43,7 +43,7 @@ export function* makeControllers(
   extensions: readonly ControllerExtension[],
   createBound?: StorePod,
 ): Generator<Controller> {
-  const { kinds, presence, podCidr, serviceRange, keptPorts, caPem, apiServers, timeMs, timeZones } = context;
+  const { kinds, presence, podCidr, serviceRange, keptPorts, caPem, apiServers, timeMs } = context;
   const { foundingCaPem } = context;
   const podsCaPem = foundingCaPem === undefined ? caPem : `${caPem.trim()}\n${foundingCaPem.trim()}\n`;
   const hooks = mergeHooks(extensions);
@@ -52,7 +52,7 @@ export function* makeControllers(
   yield statefulSetController(context, hooks);
   yield replicaSetController(context, hooks);
   yield replicationControllerController(context, hooks);
-  yield cronJobController(context, timeMs, timeZones);
+  yield cronJobController(context, timeMs);
   yield jobController(context, hooks);
   yield jobOrphansController(context);
   yield ttlAfterFinishedController(context);

@@ -1,35 +1,22 @@
-import { describe, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { MetricRegistry } from "./metrics.ts";
 
-describe("MetricRegistry", () => {
-  it("tells every family as it is when it is asked", () => {
-    const registry = new MetricRegistry();
-    const writes = registry.counter("writes_total", "Writes.", { kind: "log" });
-    let lag = 3;
-    registry.gauge("lag", "Lag.", () => lag);
-    writes.add();
-    writes.add(2);
-    lag = 5;
-    expect(registry.families).toEqual([
-      {
-        name: "writes_total",
-        help: "Writes.",
-        type: "counter",
-        samples: [{ suffix: "", labels: { kind: "log" }, value: 3 }],
-      },
-      { name: "lag", help: "Lag.", type: "gauge", samples: [{ suffix: "", labels: {}, value: 5 }] },
-    ]);
-  });
+const samplesOf = async (registry: MetricRegistry) => (await registry.render()).match(/^\w.*/gm);
 
-  it("counts into every bucket that holds the value, and what is above them all", () => {
-    const histogram = new MetricRegistry().histogram("seconds", "Seconds.", [0.1, 1]);
-    for (const value of [0.1, 0.5, 7]) histogram.observe(value);
-    expect([histogram.cumulative, histogram.sum]).toEqual([[1, 2, 3], 7.6]);
-  });
+it("shows every series as it is at the scrape, also one that has not counted yet", async () => {
+  const registry = new MetricRegistry();
+  let lag = 3;
+  registry.collect("lag", "Lag.", () => lag);
+  registry.counter("writes_total", "Writes.", { kind: "log" }).inc();
+  registry.counter("writes_total", "Writes.", { kind: "log" }).inc(2);
+  registry.counter("writes_total", "Writes.", { kind: "state" });
+  lag = 5;
+  expect(await samplesOf(registry)).toEqual(["lag 5", 'writes_total{kind="log"} 3', 'writes_total{kind="state"} 0']);
+});
 
-  it("lets a series that is registered again take the place of the former one", () => {
-    const registry = new MetricRegistry();
-    for (const value of [1, 2]) registry.gauge("term", "Term.", () => value);
-    expect(registry.families[0]?.samples).toEqual([{ suffix: "", labels: {}, value: 2 }]);
-  });
+it("lets a series that is registered again take the place of the former one", async () => {
+  const registry = new MetricRegistry();
+  for (const value of [1, 2]) registry.collect("term", "Term.", () => value, { voter: "a" });
+  registry.collect("term", "Term.", () => 7, { voter: "b" });
+  expect(await samplesOf(registry)).toEqual(['term{voter="a"} 2', 'term{voter="b"} 7']);
 });

@@ -2,6 +2,7 @@ import type { MigrationStep } from "./step.ts";
 import { admissionRuleVersions } from "./steps/admission-rule-versions.ts";
 import { appliedVersions } from "./steps/applied-versions.ts";
 import { defaultTolerations } from "./steps/default-tolerations.ts";
+import { timeZoneNames } from "./steps/time-zone-names.ts";
 import { unusedWebhook } from "./steps/unused-webhook.ts";
 import { upgradeBoardReasons } from "./steps/upgrade-board-reasons.ts";
 
@@ -12,4 +13,5 @@ export const steps: readonly MigrationStep[] = [
   appliedVersions,
   defaultTolerations,
   unusedWebhook,
+  timeZoneNames,
 ];

@@ -1,7 +1,8 @@
 /** The metrics of a voter. `docs/design/metrics.md` documents every name. */
 
+import type { Counter, Histogram } from "@prometheus-io/client";
 import type { Clock } from "#lib/clock.ts";
-import { type Counter, type Histogram, MetricRegistry } from "#lib/metrics.ts";
+import { MetricRegistry } from "#lib/metrics.ts";
 import type { Raft } from "#raft/raft.ts";
 import type { Disk } from "./log/disk.ts";
 import { MeasuredDisk } from "./log/measured-disk.ts";
@@ -27,9 +28,9 @@ export class VoterMeters {
   readonly disk: MeasuredDisk;
   readonly #registry: MetricRegistry;
   readonly #clock: Clock;
-  readonly #commitSeconds: Histogram;
-  readonly #failed: Counter;
-  readonly #leaderChanges: Counter;
+  readonly #commitSeconds: Histogram.Internal<string>;
+  readonly #failed: Counter.Internal;
+  readonly #leaderChanges: Counter.Internal;
 
   constructor(disk: Disk, clock: Clock, registry = new MetricRegistry()) {
     this.#registry = registry;
@@ -68,7 +69,7 @@ export class VoterMeters {
       this.#commitSeconds.observe((this.#clock.monotonicMs() - startMs) / 1_000);
       return result;
     } catch (error) {
-      this.#failed.add();
+      this.#failed.inc();
       throw error;
     }
   }
@@ -79,7 +80,7 @@ export class VoterMeters {
       const leader = leadership.role === "leader" ? voter.self : leadership.leader?.id;
       if (leader === undefined || leader === known) return;
       known = leader;
-      this.#leaderChanges.add();
+      this.#leaderChanges.inc();
     });
     this.#registerRaftMetrics(voter);
     this.#registerDiskMetrics(voter);
@@ -87,20 +88,20 @@ export class VoterMeters {
 
   #registerRaftMetrics(voter: MeteredVoter): void {
     const registry = this.#registry;
-    registry.gauge("bramble_raft_term", "The term this voter is in.", () => voter.metrics.term);
-    registry.gauge("bramble_raft_is_leader", "1 where this voter leads.", () =>
+    registry.collect("bramble_raft_term", "The term this voter is in.", () => voter.metrics.term);
+    registry.collect("bramble_raft_is_leader", "1 where this voter leads.", () =>
       voter.leadership.role === "leader" ? 1 : 0,
     );
-    registry.gauge(
+    registry.collect(
       "bramble_raft_commit_index",
       "The last entry known to be committed.",
       () => voter.metrics.commitIndex,
     );
-    registry.gauge("bramble_raft_applied_lag_entries", "Entries that are committed and not yet applied here.", () => {
+    registry.collect("bramble_raft_applied_lag_entries", "Entries that are committed and not yet applied here.", () => {
       const { commitIndex, appliedIndex } = voter.metrics;
       return commitIndex - appliedIndex;
     });
-    registry.gauge(
+    registry.collect(
       "bramble_store_revision",
       "The revision that this voter's state is at.",
       () => voter.reader.revision,
@@ -109,12 +110,12 @@ export class VoterMeters {
 
   #registerDiskMetrics(voter: MeteredVoter): void {
     const registry = this.#registry;
-    registry.gauge("bramble_log_bytes", "Size of the Raft log on the disk.", () => this.disk.bytes);
-    registry.gauge("bramble_log_segments", "Files of the Raft log.", () => this.disk.segments);
-    registry.counterFrom("bramble_log_written_bytes_total", "Bytes written to the Raft log since the start.", () => {
+    registry.collect("bramble_log_bytes", "Size of the Raft log on the disk.", () => this.disk.bytes);
+    registry.collect("bramble_log_segments", "Files of the Raft log.", () => this.disk.segments);
+    registry.collect("bramble_log_written_bytes_total", "Bytes written to the Raft log since the start.", () => {
       return voter.metrics.logBytesWritten;
     });
-    registry.counterFrom("bramble_checkpoints_total", "Checkpoints of the state since the start.", () => {
+    registry.collect("bramble_checkpoints_total", "Checkpoints of the state since the start.", () => {
       return voter.metrics.checkpoints;
     });
     const directions = [
@@ -122,10 +123,10 @@ export class VoterMeters {
       ["installed", () => voter.metrics.snapshotsInstalled, () => voter.metrics.snapshotInstalledBytes],
     ] as const;
     for (const [direction, count, bytes] of directions) {
-      registry.counterFrom("bramble_snapshots_total", "Snapshots of the whole state since the start.", count, {
+      registry.collect("bramble_snapshots_total", "Snapshots of the whole state since the start.", count, {
         direction,
       });
-      registry.gauge("bramble_snapshot_bytes", "Size of the last snapshot, 0 for none.", bytes, { direction });
+      registry.collect("bramble_snapshot_bytes", "Size of the last snapshot, 0 for none.", bytes, { direction });
     }
   }
 }

@@ -18,7 +18,6 @@ import { claimsOfPod } from "#api/pod-claims.ts";
 import { createSiblingTest } from "#api/rules/applications/application-name.ts";
 import { findGroup } from "#api/rules/applications/application-ref.ts";
 import { hasStopOrder } from "#api/rules/container-order.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
 import { revisionKey, templateHashLabel } from "#api/rules/deployment/names.ts";
@@ -75,7 +74,6 @@ const byTarget = ({ metadata, spec: { scaleTargetRef: target } }: HorizontalPodA
 
 export class Applications {
   readonly informers;
-  readonly #timeZones: TimeZones;
   readonly #additions: readonly WorkloadAdditions[];
   readonly #claims;
   readonly #podsOf;
@@ -85,9 +83,8 @@ export class Applications {
   readonly #servicesIn;
   readonly #ingressesIn;
 
-  constructor(informers: SharedInformers, timeZones: TimeZones, additions: readonly WorkloadAdditions[]) {
+  constructor(informers: SharedInformers, additions: readonly WorkloadAdditions[]) {
     this.#additions = additions;
-    this.#timeZones = timeZones;
     this.informers = {
       daemonsets: informers.for(daemonSetResource),
       deployments: informers.for(deploymentResource),
@@ -296,7 +293,7 @@ export class Applications {
           lastRun: failed?.state,
           skippedRuns: object.status.skippedRuns,
           pods: runs.flatMap((job) => this.#podsOf.get(`jobs ${objectKey(job)}`)),
-          rollout: cronJobTelemetry(object, view.nowMs, this.#timeZones),
+          rollout: cronJobTelemetry(object, view.nowMs),
         };
       }
       default:

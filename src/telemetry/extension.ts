@@ -4,7 +4,6 @@ import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.t
 import type { Pod } from "#api/kinds/pod.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import type { Resource } from "#api/resource.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import type { ApiClient } from "#client/api-client.ts";
 import type { Environment } from "#client/controller.ts";
 import type { ObjectCache } from "#client/object-cache.ts";
@@ -80,7 +79,6 @@ export interface LeaderContext extends Environment {
     /** A patient listener may hear of a change some seconds late, which spares a busy leader. */
     watchAttention(listener: AttentionListener, options?: { readonly isPatient: boolean }): () => void;
   };
-  readonly timeZones: TimeZones;
   readonly boardStreams: BoardStreams;
   /** Where browsers reach this voter. */
   readonly ownApi: { readonly address: string; readonly port: number; readonly serverNames: readonly string[] };

@@ -6,7 +6,6 @@ import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/pers
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
 import { parseVoterOnlyRecord, voterOnlyRecordName } from "#api/rules/voter-only.ts";
 import { boardLabel } from "#api/volume-names.ts";
@@ -40,7 +39,6 @@ export interface FleetTopicsOptions {
   readonly fleet: string;
   readonly version: string;
   readonly clock: Clock;
-  readonly timeZones: TimeZones;
   readonly informers: SharedInformers;
   readonly extensions: readonly TelemetryExtension[];
   readonly facts: () => FleetFacts;
@@ -60,12 +58,12 @@ export class FleetTopics {
     boards: BoardStates,
     changes: Pick<ExtensionContext, "follow" | "republish">,
   ) {
-    const { clock, informers, timeZones, extensions } = options;
+    const { clock, informers, extensions } = options;
     this.#options = options;
     this.#boards = boards;
     const ownBoard = nodeOfVoter(options.self);
     this.additions = extensions.map((extend) => extend({ clock, ownBoard, informers, boards, ...changes }));
-    this.applications = new Applications(informers, timeZones, this.additions);
+    this.applications = new Applications(informers, this.additions);
     this.informers = {
       ...this.applications.informers,
       nodes: informers.for(nodeResource),

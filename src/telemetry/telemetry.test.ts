@@ -9,7 +9,6 @@ import { nodeResource } from "#api/kinds/node.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { serviceResource } from "#api/kinds/service.ts";
 import { parseOrRefuse } from "#api/parse-object.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { hashLabel, templateHash } from "#api/rules/daemon-set/template-hash.ts";
 import { takenPortsReport } from "#api/services/taken-ports.ts";
 import { ApiClient } from "#client/api-client.ts";
@@ -67,7 +66,6 @@ async function startTelemetry() {
         connected: new Set(["b1"]),
       },
       voters: { sendToOthers: () => {}, onMessage: () => {}, onEnded: () => {} },
-      timeZones: runtimeTimeZone,
       extensions: [],
       facts: () => ({ leadership: { term: 1 }, voters: [] }),
       onFactsChange: () => () => {},

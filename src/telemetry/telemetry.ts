@@ -112,8 +112,8 @@ export class Telemetry {
     leader: Pick<LeaderContext, "boardStreams" | "ownApi" | "clientAs" | "fail">,
     signal: AbortSignal,
   ): void {
-    const { clock, random, log, fleet, timeZones } = this.#options;
-    const context = { ...leader, clock, random, log, fleet, timeZones, telemetry: this };
+    const { clock, random, log, fleet } = this.#options;
+    const context = { ...leader, clock, random, log, fleet, telemetry: this };
     for (const each of this.#topics.additions) each.lead?.(context, signal);
   }
 

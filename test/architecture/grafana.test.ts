@@ -10,9 +10,8 @@ import { silentLogger } from "#lib/logger.ts";
 import { MetricRegistry } from "#lib/metrics.ts";
 import { HealthTable } from "#lib/parts/health-table.ts";
 import { seededRandom } from "#lib/random.ts";
-import { renderMetrics } from "#lib/render-metrics.ts";
 import { boardGauge } from "#platform/host/measurements/board-gauge.ts";
-import { boardMetrics } from "#platform/host/measurements/board-metrics.ts";
+import { renderBoardMetrics } from "#platform/host/measurements/board-metrics.ts";
 import { openMeteredVoter } from "#test/support/apiserver/metered-voter.ts";
 import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 
@@ -31,13 +30,13 @@ async function shownNames(): Promise<ReadonlySet<string>> {
   registerVerdictMetrics(registry, { overview: () => ({ applications: [], attention: [], claims: [] }) });
   const environment = { clock, random: seededRandom(1), log: silentLogger, metrics: registry };
   new Controller({ ...environment, name: "test", reconcile: async () => ({ kind: "done" }) });
-  const board = await boardMetrics(boardGauge("/tmp"), {
+  const board = await renderBoardMetrics(boardGauge("/tmp"), {
     pods: () => 0,
     isConnected: () => true,
     health: new HealthTable(clock),
-  })();
+  });
   const voter = await openMeteredVoter(registry);
-  const text = `${renderMetrics(registry.families)}${board}`;
+  const text = `${await registry.render()}${board}`;
   await voter.close();
   return new Set(Array.from(text.matchAll(/^# TYPE (\S+) /gm), ([, name]) => name ?? ""));
 }

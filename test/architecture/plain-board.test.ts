@@ -19,7 +19,7 @@ const voterFiles =
 const leaderSides = /^src\/capabilities\/[^/]+\/leader\//;
 /** Each is loaded by what needs it, when it needs it. */
 const latePackages =
-  /^node_modules\/(@marcbachmann\/cel-js|@peculiar\/x509|aedes|jose|re2js|reflect-metadata|tar-stream|yaml)\//;
+  /^node_modules\/(@marcbachmann\/cel-js|@peculiar\/x509|@prometheus-io\/client|aedes|croner|jose|re2js|reflect-metadata|tar-stream|yaml)\//;
 /** Loaded when the board has an image to fetch or to serve. */
 const imageWork =
   /^src\/(capabilities\/images\/(board\/(?!ports|choose-build|downloads|agent-extension)|linux\/(?!images-part|engines\/))|platform\/http\/)/;

@@ -2,7 +2,6 @@
 
 import { expect, it, onTestFinished } from "vitest";
 import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { restoreAnnotations } from "#capabilities/backups/contract/restoring.ts";
 import { backupsTelemetry } from "#capabilities/backups/leader/backups-telemetry.ts";
 import { runReader } from "#capabilities/board-jobs/contract/run-data.ts";
@@ -50,7 +49,6 @@ async function startFleet() {
       informers,
       boards: { ...boards, onTelemetry: (handler) => handlers.push(handler) },
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
-      timeZones: runtimeTimeZone,
       extensions: [composeTelemetry, volumesTelemetry, (context) => backupsTelemetry(context, runReader)],
       facts: () => ({ leadership: { term: 1 }, voters: [] }),
       onFactsChange: () => ignore,

@@ -1,7 +1,6 @@
 /** What a pod prints may contain secrets. It must reach neither the public topics nor `bramble report`. */
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import type { ApiTransport } from "#api/exchange.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { findNotReadyCause } from "#capabilities/rollouts/contract/stages/member.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { SharedInformers } from "#client/shared-informers.ts";
@@ -56,7 +55,6 @@ beforeAll(async () => {
       informers,
       boards: { onTelemetry: ignore, onWill: ignore, onArrival: ignore, onPresence: ignore, connected: new Set() },
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
-      timeZones: runtimeTimeZone,
       extensions: [() => ({ findInFleet: (found) => found.add("version.default.deployments.web", problem) })],
       facts: () => ({ leadership: { term: 1 }, voters: [] }),
       onFactsChange: () => ignore,

@@ -4,7 +4,7 @@
  * @module-tag long
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { zonedTime } from "#api/rules/cron-job/time-zone.ts";
 import { runCommand } from "#platform/host/run-command.ts";
 import { podsOf, podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
@@ -132,7 +132,7 @@ it("boards switch when the hours open in their own time zone", async () => {
     "jsonpath={.metadata.annotations.bramble\\.io/time-zone}",
   ]);
   const opensMs = Math.ceil((Date.now() + 20_000) / 60_000) * 60_000;
-  const offsetMs = runtimeTimeZone(zone)(opensMs);
+  const offsetMs = zonedTime(opensMs, zone).offsetNanoseconds / 1e6;
   expect(offsetMs).not.toBe(0);
   const local = (atMs: number) => new Date(atMs + offsetMs).toISOString().slice(11, 16);
   await applyPolicy({ hours: { switch: [`${local(opensMs)}-${local(opensMs + 600_000)}`] } });

@@ -1,6 +1,5 @@
 /** The leader's work without a real voter. It reaches no registry, certificate authority or board. */
 
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { defaultServiceRange } from "#api/services/service-range.ts";
 import { applicationsLeader } from "#capabilities/applications/leader/reconcile.ts";
 import { readRestoreRequest } from "#capabilities/backups/contract/restoring.ts";
@@ -48,7 +47,6 @@ export function offlineLeader(
     podCidr: "10.42.0.0/16",
     serviceRange: defaultServiceRange,
     keptPorts: [],
-    timeZones: runtimeTimeZone,
     boardStreams: { open: () => Promise.reject(new Error("this leader reaches no boards")) },
     ...facts,
   };

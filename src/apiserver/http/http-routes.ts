@@ -5,7 +5,7 @@
 
 import { ApiError } from "#api/api-error.ts";
 import type { MetricRegistry } from "#lib/metrics.ts";
-import { metricsContentType, renderMetrics } from "#lib/render-metrics.ts";
+import { metricsContentType } from "#lib/metrics.ts";
 import { renewAdministratorPath } from "#protocol/certificates-exchange.ts";
 import { redeemPath } from "#protocol/dashboard-sign-in.ts";
 import { firstSignInPath } from "#protocol/first-sign-in.ts";
@@ -190,6 +190,6 @@ function getOnly(reply: () => HttpReply): (exchange: HttpExchange) => HttpReply 
 }
 
 /** This voter's metrics, in Prometheus' format. */
-function metricsReply(registry: MetricRegistry): HttpReply {
-  return { status: 200, contentType: metricsContentType, body: Buffer.from(renderMetrics(registry.families)) };
+async function metricsReply(registry: MetricRegistry): Promise<HttpReply> {
+  return { status: 200, contentType: metricsContentType, body: Buffer.from(await registry.render()) };
 }

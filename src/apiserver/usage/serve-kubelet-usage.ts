@@ -6,8 +6,8 @@ import type { Node } from "#api/kinds/node.ts";
 import { quantityValue } from "#api/meta/quantity.ts";
 import { formatTime } from "#api/meta/time.ts";
 import type { MetricFamily, Sample } from "#lib/metrics.ts";
+import { MetricRegistry, metricsContentType } from "#lib/metrics.ts";
 import { ownValue } from "#lib/own-value.ts";
-import { metricsContentType, renderMetrics } from "#lib/render-metrics.ts";
 import type { BoardStreams } from "#protocol/board-stream.ts";
 import { type BoardCounters, boardCountersSchema } from "#protocol/board-usage.ts";
 import { apiReply, type HttpReply } from "../http/send-reply.ts";
@@ -36,7 +36,9 @@ export async function serveKubeletUsage(
   const counters = boardCountersSchema.parse(JSON.parse(answer.toString()));
   if (path === "/stats/summary") return apiReply(200, buildSummary(name, counters));
   const families = path === "/metrics/cadvisor" ? cadvisorFamilies(node, counters) : resourceFamilies(counters);
-  const body = Buffer.from(renderMetrics(families, counters.measuredMs));
+  const text = await new MetricRegistry().render(families);
+  // Each sample ends with the time of its measurement, which the library cannot write.
+  const body = Buffer.from(text.replace(/(?<=^|\n)\w[^\n]*/g, `$& ${Math.round(counters.measuredMs)}`));
   return { status: 200, contentType: metricsContentType, body };
 }
 
@@ -51,15 +53,15 @@ function cadvisorFamilies({ status }: Node, { board, pods, measuredMs }: BoardCo
   const all = [{ ...board, labels: { id: "/" } }, ...containers];
   const capacity = (resource: string) => {
     const quantity = ownValue(status.capacity, resource);
-    return quantity === undefined ? [] : [sample({}, quantityValue(quantity))];
+    return quantity === undefined ? [] : [{ labels: {}, value: quantityValue(quantity) }];
   };
-  const seen = all.map(({ labels }) => sample(labels, Math.floor(measuredMs / 1000)));
+  const seen = all.map(({ labels }) => ({ labels, value: Math.floor(measuredMs / 1000) }));
   return [
     ...usageFamilies("container", all, { cpu: "total" }),
     startTimes(containers),
-    gauge("container_last_seen", "The time of the measurement, in seconds since 1970.", seen),
-    gauge("machine_cpu_cores", "The board's processors.", capacity("cpu")),
-    gauge("machine_memory_bytes", "The board's memory.", capacity("memory")),
+    { name: "container_last_seen", help: "The time of the measurement, in seconds since 1970.", samples: seen },
+    { name: "machine_cpu_cores", help: "The board's processors.", samples: capacity("cpu") },
+    { name: "machine_memory_bytes", help: "The board's memory.", samples: capacity("memory") },
   ];
 }
 
@@ -77,27 +79,23 @@ function resourceFamilies({ board, pods }: BoardCounters): MetricFamily[] {
 }
 
 function usageFamilies(subject: string, all: readonly Measured[], cpuLabels: Labels = {}): MetricFamily[] {
-  const cpu = all.map(({ labels, cpuNs }) => sample({ ...labels, ...cpuLabels }, cpuNs / 1e9));
-  const memory = all.map(({ labels, memoryBytes }) => sample(labels, memoryBytes));
+  const cpu = all.map(({ labels, cpuNs }) => ({ labels: { ...labels, ...cpuLabels }, value: cpuNs / 1e9 }));
+  const memory = all.map(({ labels, memoryBytes }) => ({ labels, value: memoryBytes }));
   return [
-    { name: `${subject}_cpu_usage_seconds_total`, help: "The processor time used.", type: "counter", samples: cpu },
-    gauge(`${subject}_memory_working_set_bytes`, "The memory in use, without cache that can be dropped.", memory),
+    { name: `${subject}_cpu_usage_seconds_total`, help: "The processor time used.", samples: cpu },
+    {
+      name: `${subject}_memory_working_set_bytes`,
+      help: "The memory in use, without cache that can be dropped.",
+      samples: memory,
+    },
   ];
 }
 
 function startTimes(containers: readonly Measured[]): MetricFamily {
   const samples = containers.flatMap(({ labels, startedMs }) =>
-    startedMs === undefined ? [] : [sample(labels, Math.floor(startedMs / 1000))],
+    startedMs === undefined ? [] : [{ labels, value: Math.floor(startedMs / 1000) }],
   );
-  return gauge("container_start_time_seconds", "When the container started, in seconds since 1970.", samples);
-}
-
-function gauge(name: string, help: string, samples: readonly Sample[]): MetricFamily {
-  return { name, help, type: "gauge", samples };
-}
-
-function sample(labels: Labels, value: number): Sample {
-  return { suffix: "", labels, value };
+  return { name: "container_start_time_seconds", help: "When the container started, in seconds since 1970.", samples };
 }
 
 /** The `Summary` of the kubelet's API `stats/v1alpha1`. */

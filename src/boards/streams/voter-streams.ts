@@ -208,15 +208,15 @@ export class VoterStreams implements BoardStreams {
 
   #registerMetrics(metrics: MetricRegistry): void {
     const open = "Streams to boards that are open: this voter's own, and those of others that pass through it.";
-    metrics.gauge("bramble_streams_open", open, () => this.#own.size, { part: "own" });
-    metrics.gauge("bramble_streams_open", open, () => this.#relays.size, { part: "relayed" });
+    metrics.collect("bramble_streams_open", open, () => this.#own.size, { part: "own" });
+    metrics.collect("bramble_streams_open", open, () => this.#relays.size, { part: "relayed" });
     const moved = "Bytes of streams to and from boards and other voters.";
     const ways = [this.#toBoards, this.#toVoters];
     const sum = (count: (links: StreamLinks) => number) => ways.map(count).reduce((total, each) => total + each, 0);
     const received = () => sum(({ bytesReceived }) => bytesReceived);
     const sent = () => sum(({ bytesSent }) => bytesSent);
-    metrics.counterFrom("bramble_stream_bytes_total", moved, received, { direction: "up" });
-    metrics.counterFrom("bramble_stream_bytes_total", moved, sent, { direction: "down" });
+    metrics.collect("bramble_stream_bytes_total", moved, received, { direction: "up" });
+    metrics.collect("bramble_stream_bytes_total", moved, sent, { direction: "down" });
   }
 
   #newId(): number {

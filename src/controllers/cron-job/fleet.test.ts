@@ -4,7 +4,6 @@ import { jobResource } from "#api/kinds/batch/job.ts";
 import { eventResource } from "#api/kinds/event.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { parseTime } from "#api/meta/time.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { seededRandom } from "#lib/random.ts";
 import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 import { makeCronJob } from "#test/support/client/objects.ts";
@@ -125,7 +124,7 @@ describe("a CronJob of every minute", () => {
       const board = await startAway(onB2, { suspend: true });
       const owner = await cronJob();
       for (let ago = 30; ago > 0; ago -= 1) {
-        const job = buildScheduledJob(owner, fleet.test.clock.nowMs() - ago * minuteMs, runtimeTimeZone);
+        const job = buildScheduledJob(owner, fleet.test.clock.nowMs() - ago * minuteMs);
         await fleet.client.create(jobResource, job);
       }
       await fleet.pass(5_000);

@@ -1,9 +1,10 @@
 /** Reads the state of a CronJob from its Jobs. */
+
 import type { CronJob } from "#api/kinds/batch/cron-job.ts";
 import type { Job } from "#api/kinds/batch/job.ts";
 import { isConditionTrue } from "#api/meta/condition.ts";
-import { formatTime, parseTime } from "#api/meta/time.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { zonedTime } from "#api/rules/cron-job/time-zone.ts";
 import { isFromFuture } from "#lib/dates.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { controllerReference } from "../pod-from-template.ts";
@@ -50,7 +51,7 @@ export function jobsBeyondHistoryLimit(
 }
 
 /** Builds the Job for a scheduled time. The name is derived from the time, so a new leader creates no duplicate. */
-export function buildScheduledJob(cronJob: CronJob, atMs: number, timeZones: TimeZones): Job {
+export function buildScheduledJob(cronJob: CronJob, atMs: number): Job {
   const { metadata, spec } = cronJob;
   const { labels, annotations } = spec.jobTemplate.metadata;
   return {
@@ -60,7 +61,7 @@ export function buildScheduledJob(cronJob: CronJob, atMs: number, timeZones: Tim
       name: `${metadata.name}-${Math.floor(atMs / 60_000)}`,
       ...(metadata.namespace !== undefined && { namespace: metadata.namespace }),
       ...(labels !== undefined && { labels }),
-      annotations: { ...annotations, [scheduledKey]: formatLocalTime(atMs, timeZones(spec.timeZone ?? "UTC")(atMs)) },
+      annotations: { ...annotations, [scheduledKey]: formatLocalTime(atMs, spec.timeZone) },
       ownerReferences: [controllerReference(cronJob)],
     },
     spec: spec.jobTemplate.spec,
@@ -69,7 +70,6 @@ export function buildScheduledJob(cronJob: CronJob, atMs: number, timeZones: Tim
 }
 
 /** Formats a time with its offset, such as `2026-01-01T02:00:00+01:00`. */
-function formatLocalTime(atMs: number, offsetMs: number): string {
-  const offset = new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
-  return formatTime(atMs + offsetMs).replace("Z", offsetMs === 0 ? "Z" : `${offsetMs < 0 ? "-" : "+"}${offset}`);
+function formatLocalTime(atMs: number, timeZone = "UTC"): string {
+  return zonedTime(atMs, timeZone).toString({ smallestUnit: "second", timeZoneName: "never" }).replace("+00:00", "Z");
 }

@@ -2,7 +2,6 @@ import { describe, expect, it } from "vitest";
 import type { Job } from "#api/kinds/batch/job.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { formatTime } from "#api/meta/time.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { makeCronJob, makeJob, makePod } from "#test/support/client/objects.ts";
 import { controllerReference } from "../pod-from-template.ts";
 import { buildScheduledJob } from "./owned-jobs.ts";
@@ -16,7 +15,7 @@ const cron = (spec = {}, status = {}) =>
 const lastAt = (time: string) => ({ lastScheduleTime: `2026-01-01T${time}Z` });
 
 function made(time: string, end?: "Complete" | "Failed"): Job {
-  const job = buildScheduledJob(cron(), ms(time), runtimeTimeZone);
+  const job = buildScheduledJob(cron(), ms(time));
   const condition = { type: end ?? "", status: "True" as const };
   const startTime = formatTime(ms(time));
   const status = end === undefined ? {} : { startTime, completionTime: startTime, conditions: [condition] };
@@ -28,7 +27,7 @@ function podOf(job: Job, nodeName: string | undefined, phase: "Pending" | "Runni
   return makePod(`${job.metadata.name}-x`, { metadata, spec: { nodeName }, status: { phase, ...status } });
 }
 
-const fleet = { isAway: (board: string) => board === "away", timeZones: runtimeTimeZone };
+const fleet = { isAway: (board: string) => board === "away" };
 
 function step(spec: object, status: object, time: string, jobs: readonly Job[] = [], pods?: readonly Pod[]) {
   const running = jobs.map((job) => podOf(job, "b1", "Running"));
@@ -43,7 +42,7 @@ describe("a CronJob", () => {
       timeZone: "Asia/Kolkata",
       jobTemplate: { metadata: { labels: { a: "b" } }, spec: makeJob("x").spec },
     };
-    expect(buildScheduledJob(cron(spec), ms("00:01:00"), runtimeTimeZone).metadata).toMatchObject({
+    expect(buildScheduledJob(cron(spec), ms("00:01:00")).metadata).toMatchObject({
       name: "tick-29453761",
       labels: { a: "b" },
       annotations: { "batch.kubernetes.io/cronjob-scheduled-timestamp": "2026-01-01T05:31:00+05:30" },

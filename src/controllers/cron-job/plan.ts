@@ -4,7 +4,6 @@ import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
 import type { Job } from "#api/kinds/batch/job.ts";
 import { parseTime } from "#api/meta/time.ts";
 import { nextRunTime, pastRuns } from "#api/rules/cron-job/schedule-times.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import type { EventDetails } from "#client/event-recorder.ts";
 import { isFromFuture } from "#lib/dates.ts";
 import { sameJson } from "#lib/same-json.ts";
@@ -18,7 +17,6 @@ export interface CronJobSnapshot extends RunFacts {
   readonly nowMs: number | undefined;
   /** For how long the controller has run. */
   readonly ranMs?: number;
-  readonly timeZones: TimeZones;
 }
 
 /** An event to record, once for each scheduled time. */
@@ -82,9 +80,8 @@ function planPileRemoval(
   return { type: "skip", jobs, status: withSkippedRuns({ ...status, active }, jobs.length, lastMs, hindrance) };
 }
 
-function planStart({ cronJob, jobs, timeZones }: CronJobSnapshot, waits: Waits, nowMs: number): CronJobStep {
-  const { schedule: text, startingDeadlineSeconds, concurrencyPolicy } = cronJob.spec;
-  const timeZone = timeZones(cronJob.spec.timeZone ?? "UTC");
+function planStart({ cronJob, jobs }: CronJobSnapshot, waits: Waits, nowMs: number): CronJobStep {
+  const { schedule: text, timeZone = "UTC", startingDeadlineSeconds, concurrencyPolicy } = cronJob.spec;
   const schedule = parseCronSchedule(text);
   if (typeof schedule === "string")
     return waitStep(

@@ -4,7 +4,6 @@ import { type Job, jobResource } from "#api/kinds/batch/job.ts";
 import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { controllerOf } from "#api/meta/owner.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import { type Controller, done, type Outcome } from "#client/controller.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { defineController } from "#client/define-controller.ts";
@@ -31,11 +30,7 @@ function indexByCronJobKey(pod: Pod): readonly string[] {
 }
 
 /** Creates the CronJob controller. No Job starts while `fleetTimeMs` returns undefined, as the clock may be wrong. */
-export function cronJobController(
-  context: ControllerContext,
-  fleetTimeMs: () => number | undefined,
-  timeZones: TimeZones,
-): Controller {
+export function cronJobController(context: ControllerContext, fleetTimeMs: () => number | undefined): Controller {
   const { client, clock, informers } = context;
   const startedMs = clock.monotonicMs();
   const cronJobs = informers.for(cronJobResource);
@@ -62,7 +57,7 @@ export function cronJobController(
       const owned = jobsByController.get(cronJob.metadata.uid ?? "");
       const pods = podsByCronJob.get(key);
       const ranMs = clock.monotonicMs() - startedMs;
-      const step = planCronJob({ cronJob, jobs: owned, pods, isAway, nowMs: fleetTimeMs(), ranMs, timeZones });
+      const step = planCronJob({ cronJob, jobs: owned, pods, isAway, nowMs: fleetTimeMs(), ranMs });
       if (step.type === "rest" || step.type === "start") recordEventOnce(key, cronJob, step.notice);
       if (step.type === "rest") return step.recheckMs === undefined ? done : { kind: "after", delayMs: step.recheckMs };
       await executeStep(cronJob, owned, step, signal);
@@ -106,7 +101,7 @@ export function cronJobController(
 
   async function createJob(cronJob: CronJob, atMs: number, signal: AbortSignal): Promise<void> {
     try {
-      const { metadata } = await client.create(jobResource, buildScheduledJob(cronJob, atMs, timeZones), signal);
+      const { metadata } = await client.create(jobResource, buildScheduledJob(cronJob, atMs), signal);
       const message = `Created job ${metadata.name}`;
       recorder.record(cronJob, { type: "Normal", reason: "SuccessfulCreate", message });
       await jobs.whenCaughtUp(metadata.resourceVersion, signal);

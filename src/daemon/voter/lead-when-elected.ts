@@ -23,7 +23,6 @@ import { migrationController } from "#migrations/migrate-state.ts";
 import { isOnTrial } from "#migrations/migration-part.ts";
 import type { Board } from "#platform/board/board.ts";
 import type { Leader } from "#platform/board/leader.ts";
-import { boardTimeZones } from "#platform/host/board-time-zones.ts";
 import { schedulerController } from "#scheduler/scheduler.ts";
 import { leaderExtensions } from "../lists/controllers.ts";
 import { builtInKinds } from "../lists/kinds.ts";
@@ -109,7 +108,6 @@ async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSi
     foundingCaPem: succession?.foundingCaPem,
     apiServers: succession === undefined ? onLan : apiServersInMesh(onLan, store, informers),
     timeMs: () => board.time.scheduleMs,
-    timeZones: boardTimeZones(),
     term,
     board,
     replicated,

@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import { silentLogger } from "#lib/logger.ts";
 import { MetricRegistry } from "#lib/metrics.ts";
-import { renderMetrics } from "#lib/render-metrics.ts";
 import type { Block } from "#platform/host/measurements/loop-watch.ts";
 import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { registerBlockMetrics, reportBlocks } from "./report-blocks.ts";
@@ -33,7 +32,7 @@ function startReports({ isIdle }: { isIdle: boolean }) {
   return { clock, metrics, events, logged, block };
 }
 
-it("says for how long, in which work and why the voter was blocked, and what to do", () => {
+it("says for how long, in which work and why the voter was blocked, and what to do", async () => {
   const { events, block } = startReports({ isIdle: false });
   block({ code: 200, garbage: 10, disk: 2_400 }, "the job controller");
   expect(events).toEqual([
@@ -49,8 +48,8 @@ it("counts every block, but reports one a minute unless they get much longer", (
   clock.advance(60_000);
   block({ processor: 1_100 });
   expect(logged).toEqual([1_200, 2_400, 1_100]);
-  expect(renderMetrics(metrics.families)).toContain('bramble_event_loop_blocks_total{cause="processor"} 5\n');
-  expect(renderMetrics(metrics.families)).toContain("bramble_event_loop_longest_turn_cpu_seconds 0.12\n");
+  expect(await metrics.render()).toContain('bramble_event_loop_blocks_total{cause="processor"} 5\n');
+  expect(await metrics.render()).toContain("bramble_event_loop_longest_turn_cpu_seconds 0.12\n");
 });
 
 it("spares the card of an idle voter, except for a very long block", () => {

@@ -40,13 +40,13 @@ export function registerBlockMetrics(
   loop: Pick<LoopWatch, "longestMs" | "mostRunningMs" | "onBlock">,
 ): void {
   const longest = "The longest turn of the event loop since the voter's start.";
-  metrics.gauge("bramble_event_loop_longest_block_seconds", longest, () => loop.longestMs / 1_000);
+  metrics.collect("bramble_event_loop_longest_block_seconds", longest, () => loop.longestMs / 1_000);
   const most = "The most processor time of the main thread in one turn since the voter's start.";
-  metrics.gauge("bramble_event_loop_longest_turn_cpu_seconds", most, () => loop.mostRunningMs / 1_000);
+  metrics.collect("bramble_event_loop_longest_turn_cpu_seconds", most, () => loop.mostRunningMs / 1_000);
   for (const cause of blockCauses) {
     const help = "Turns of the event loop of 250 ms or more, by their main cause.";
     const counter = metrics.counter("bramble_event_loop_blocks_total", help, { cause });
-    loop.onBlock((block) => mainCauseOf(block) === cause && counter.add());
+    loop.onBlock((block) => mainCauseOf(block) === cause && counter.inc());
   }
 }
 

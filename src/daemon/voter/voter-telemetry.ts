@@ -12,7 +12,6 @@ import { objectKey } from "#client/object-cache.ts";
 import type { SharedInformers } from "#client/shared-informers.ts";
 import type { MetricRegistry } from "#lib/metrics.ts";
 import type { Board } from "#platform/board/board.ts";
-import { boardTimeZones } from "#platform/host/board-time-zones.ts";
 import { bramble } from "#platform/host/release.ts";
 import { TelemetryBroker } from "#platform/mqtt/telemetry/telemetry-broker.ts";
 import type { Overview } from "#protocol/telemetry/overview.ts";
@@ -83,17 +82,17 @@ export function registerTelemetryMetrics(
   broker: Pick<TelemetryBroker, "readerCount" | "messagesSent">,
   boards: Pick<VoterLinks["boards"], "connected">,
 ): void {
-  metrics.gauge(
+  metrics.collect(
     "bramble_telemetry_readers",
     "Connections that read the public topics from this voter.",
     () => broker.readerCount,
   );
-  metrics.counterFrom(
+  metrics.collect(
     "bramble_telemetry_messages_total",
     "Messages sent to readers of the public topics.",
     () => broker.messagesSent,
   );
-  metrics.gauge("bramble_boards_connected", "Boards connected to this voter.", () => boards.connected.size);
+  metrics.collect("bramble_boards_connected", "Boards connected to this voter.", () => boards.connected.size);
 }
 
 /** Registers the metrics of application health and problems. One scrape evaluates the fleet only once. */
@@ -106,9 +105,9 @@ export function registerVerdictMetrics(metrics: MetricRegistry, telemetry: Pick<
   };
   for (const state of verdictStates) {
     const count = () => current().applications.filter(({ verdict }) => verdict.state === state).length;
-    metrics.gauge("bramble_applications", "Applications by their verdict.", count, { verdict: state });
+    metrics.collect("bramble_applications", "Applications by their verdict.", count, { verdict: state });
   }
-  metrics.gauge("bramble_problems", "Entries of attention.", () => current().attention.length);
+  metrics.collect("bramble_problems", "Entries of attention.", () => current().attention.length);
 }
 
 /** Creates the service through which browsers connect to the telemetry broker. */
@@ -153,7 +152,6 @@ export function publishTelemetry(
   const hasSharedBroker = identity.sharedBroker !== undefined;
   const published = new Telemetry(
     {
-      timeZones: boardTimeZones(),
       ...environment,
       log: environment.log.with({ room: "telemetry" }),
       fleet: identity.fleet,

@@ -1,17 +1,18 @@
 /** A disk that measures the size of the Raft log and the duration of its writes. */
+
+import type { Histogram } from "@prometheus-io/client";
 import type { Clock } from "#lib/clock.ts";
-import type { Histogram } from "#lib/metrics.ts";
 import type { Disk, DiskFile } from "./disk.ts";
 import { segmentOrdinal } from "./segment-name.ts";
 
 export class MeasuredDisk implements Disk {
   readonly #disk: Disk;
   readonly #clock: Clock;
-  readonly #writeSeconds: Histogram;
+  readonly #writeSeconds: Histogram.Internal<string>;
   readonly #segmentBytes = new Map<string, number>();
   #longestWriteMs = 0;
 
-  constructor(disk: Disk, clock: Clock, writeSeconds: Histogram) {
+  constructor(disk: Disk, clock: Clock, writeSeconds: Histogram.Internal<string>) {
     this.#disk = disk;
     this.#clock = clock;
     this.#writeSeconds = writeSeconds;

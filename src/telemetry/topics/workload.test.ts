@@ -5,7 +5,6 @@ import { autoscalerResource } from "#api/kinds/autoscaling/horizontal-pod-autosc
 import { cronJobResource } from "#api/kinds/batch/cron-job.ts";
 import { jobResource } from "#api/kinds/batch/job.ts";
 import { parseOrRefuse } from "#api/parse-object.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { autoscalerTelemetry } from "./autoscaler.ts";
 import { cronJobTelemetry, deploymentTelemetry, jobTelemetry, statefulSetTelemetry } from "./workload.ts";
 
@@ -91,7 +90,7 @@ it.each([
     },
     status: { lastScheduleTime: "2026-01-01T02:00:00Z" },
   });
-  const { schedule, suspended } = cronJobTelemetry(cronJob, Date.parse("2026-01-01T12:00:00Z"), runtimeTimeZone);
+  const { schedule, suspended } = cronJobTelemetry(cronJob, Date.parse("2026-01-01T12:00:00Z"));
   expect(suspended).toBe(suspend);
   expect(schedule).toEqual({
     cron: "0 3 * * *",

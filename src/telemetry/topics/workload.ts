@@ -11,7 +11,6 @@ import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { formatTime } from "#api/meta/time.ts";
 import { nextRunTime } from "#api/rules/cron-job/schedule-times.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import { findSuccessorFault } from "#api/rules/successor-wait.ts";
 import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 
@@ -86,17 +85,12 @@ export function jobTelemetry(job: Job): RolloutTelemetry {
 }
 
 /** Builds a CronJob's payload. Its counts are of running Jobs, because a CronJob has no pods of its own. */
-export function cronJobTelemetry(
-  { metadata, spec, status }: CronJob,
-  nowMs: number,
-  timeZones: TimeZones,
-): RolloutTelemetry {
+export function cronJobTelemetry({ metadata, spec, status }: CronJob, nowMs: number): RolloutTelemetry {
   const active = status.active?.length ?? 0;
   const figures = { desired: active, updated: active, ready: active, available: active };
   const { timeZone, suspend } = spec;
   const schedule = parseCronSchedule(spec.schedule);
-  const nextMs =
-    typeof schedule === "string" || suspend ? undefined : nextRunTime(schedule, timeZones(timeZone ?? "UTC"), nowMs);
+  const nextMs = typeof schedule === "string" || suspend ? undefined : nextRunTime(schedule, timeZone ?? "UTC", nowMs);
   return {
     ...buildRolloutTelemetry(metadata, spec.jobTemplate.spec.template.spec, figures, true),
     suspended: suspend,

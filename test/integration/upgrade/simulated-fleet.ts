@@ -185,7 +185,6 @@ export class SimulatedFleet {
       nodes: this.#nodes,
       voters: all.map(([node, isCaughtUp]) => ({ node, isCaughtUp, isLeader: node === this.leader })),
       policy: () => this.#policy,
-      zones: () => () => 0,
       timeMs: this.isClockTrusted ? this.nowMs : undefined,
     };
     const plan = planRestarts(this, state, this.#stopwatches, this.nowMs);

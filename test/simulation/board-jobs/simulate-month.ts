@@ -1,8 +1,7 @@
 /** A month of one scheduled BoardJob on a board that loses its link, its power and the date. The planner and the record are real. */
 import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
 import { formatTime } from "#api/meta/time.ts";
-import { runtimeTimeZone, type TimeZone } from "#api/rules/cron-job/time-zone.ts";
-import { localTimes } from "#capabilities/board-jobs/board/local-times.ts";
+import { localTimes, type NextTime } from "#capabilities/board-jobs/board/local-times.ts";
 import { needsSaving, planJob } from "#capabilities/board-jobs/board/plan.ts";
 import {
   emptyRecord,
@@ -34,7 +33,7 @@ export function simulateMonth(seed: number, sightings: Sightings, tamper: Tamper
   const text = pick(schedules);
   const schedule = parseCronSchedule(text);
   assert(typeof schedule !== "string", "the schedules are valid");
-  const next = localTimes(schedule, cacheZone(runtimeTimeZone(pick(zones))));
+  const next = cacheTimes(localTimes(schedule, pick(zones)));
   const beginMs = pick(beginnings) + random.below(86_400) * 1_000;
   const order = {
     revision: 1,
@@ -179,13 +178,8 @@ class World {
   }
 }
 
-/** The runtime's zones are slow, and change only at half hours. */
-function cacheZone(zone: TimeZone): TimeZone {
+/** Zones are slow, and all schedules here have their times at whole minutes. */
+function cacheTimes(next: NextTime): NextTime {
   const known = new Map<number, number>();
-  return (atMs) => {
-    const period = Math.floor(atMs / (30 * minuteMs));
-    const offsetMs = known.get(period) ?? zone(atMs);
-    known.set(period, offsetMs);
-    return offsetMs;
-  };
+  return (afterMs) => known.getOrInsertComputed(Math.floor(afterMs / minuteMs), () => next(afterMs));
 }

@@ -1,15 +1,13 @@
 /** Days are short in the simulation: pods may switch in the first 4 minutes of every 6, and zones differ by minutes. */
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 
 const minuteMs = 60_000;
 const periodMinutes = 6;
 const openMinutes = 4;
-const offsetMinutes: Readonly<Record<string, number>> = { UTC: 0, "Europe/Berlin": 1, "Asia/Tokyo": 2 };
+const offsetMinutes: Readonly<Record<string, number>> = { UTC: 0, "+00:01": 1, "+00:02": 2 };
 
 /** Midnight, when the first window opens. */
 export const beginningMs = Date.UTC(2026, 0, 5);
 export const zoneNames = Object.keys(offsetMinutes);
-export const zones: TimeZones = (name) => () => (offsetMinutes[name] ?? 0) * minuteMs;
 
 const formatMinute = (minute: number) => new Date(minute * minuteMs).toISOString().slice(11, 16);
 export const windows = Array.from(

@@ -93,7 +93,6 @@ class UpgradingFleet {
       nodes: this.#nodes,
       voters: voters.map((node) => ({ node, isCaughtUp: true, isLeader: node === this.#leader })),
       policy: () => policy,
-      zones: () => () => 0,
       timeMs: this.#nowMs,
     };
     const plan = planRestarts({ upgrades: [before], reboots: [] }, state, this.#stopwatches, this.#nowMs);

@@ -6,7 +6,6 @@ import { withRestarts } from "#agent/engine/with-restarts.ts";
 import type { OpenExtension } from "#agent/extension.ts";
 import type { NameResolution } from "#agent/pod/pod-files.ts";
 import { type Agent, type AgentOptions, startAgent } from "#agent/start-agent.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { defaultUpkeep } from "#api/rules/node-pressure/upkeep-settings.ts";
 import { composeExtension } from "#capabilities/compose/board/agent-extension.ts";
 import { devicesExtension } from "#capabilities/devices/board/agent-extension.ts";
@@ -118,7 +117,7 @@ function defaults({ facts, clock }: TestAgentOptions): Omit<AllOptions, Needed> 
     directoryUse: async () => ({ bytes: 0, inodes: 0 }),
     apiAddress: undefined,
     whenLinkOpens: Promise.resolve(),
-    localTime: { trustedMs: () => epochMs(clock.now()), zoneName: () => "UTC", zones: runtimeTimeZone },
+    localTime: { trustedMs: () => epochMs(clock.now()), zoneName: () => "UTC" },
     lacksLeader: () => false,
     nameResolution: new Latest<NameResolution>({ clusterDns: undefined, boardResolvConf: "" }, fail),
     unreachable: new Latest<ReadonlySet<string>>(new Set(), fail),

@@ -3,7 +3,6 @@
 import { randomUUID } from "node:crypto";
 import { onTestFinished } from "vitest";
 import type { Identity } from "#api/exchange.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { type ApiServer, createApiServer } from "#apiserver/api-server.ts";
 import { ensureBootstrapObjects } from "#apiserver/bootstrap-objects.ts";
 import { type HistoryFilter, readHistory } from "#capabilities/history/contract/read-history.ts";
@@ -118,7 +117,6 @@ export class HistoryFleet {
         informers,
         boards: { onTelemetry: ignore, onWill: ignore, onArrival: ignore, onPresence: ignore, connected: new Set() },
         voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
-        timeZones: runtimeTimeZone,
         onFactsChange: () => ignore,
         extensions: [problemsRecorder(history), (context) => followHappenings(history, context), ...this.#extensions],
         facts: () => ({ leadership: { term: 1 }, voters: [] }),

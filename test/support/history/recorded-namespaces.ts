@@ -1,5 +1,4 @@
 /** The fleet with two namespaces, and with a voter's history and all its checks for problems. */
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { readHistory } from "#capabilities/history/contract/read-history.ts";
 import { createSender } from "#client/reply.ts";
 import { SharedInformers } from "#client/shared-informers.ts";
@@ -37,7 +36,6 @@ export async function startRecordedNamespaces() {
       informers,
       boards: { onTelemetry: ignore, onWill: ignore, onArrival: ignore, onPresence: ignore, connected: new Set() },
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
-      timeZones: runtimeTimeZone,
       onFactsChange: () => ignore,
       extensions: [...telemetryExtensions, ...history.extensions],
       facts: () => ({ leadership: { term: 1 }, voters: [] }),

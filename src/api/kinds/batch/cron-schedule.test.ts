@@ -9,17 +9,20 @@ function moments(text: string) {
 
 describe("parseCronSchedule", () => {
   it("reads numbers, ranges, lists, steps and names", () => {
-    const { minutes, hours, days, months, weekdays } = moments("5,10-12,50/5 */8 1-31/15 jan-mar MON,fri");
-    expect([...minutes]).toEqual([5, 10, 11, 12, 50, 55]);
-    expect([...hours]).toEqual([0, 8, 16]);
-    expect([...days]).toEqual([1, 16, 31]);
-    expect([...months]).toEqual([1, 2, 3]);
-    expect([...weekdays]).toEqual([1, 5]);
+    expect(moments("5,10-12,50/5 */8 1-31/15 jan-mar MON,fri").pattern).toBe(
+      "5,10,11,12,50,55 0,8,16 1,16,31 1,2,3 1,5",
+    );
   });
 
   it("knows where a day is left open", () => {
-    expect(moments("0 0 * * 1")).toMatchObject({ isAnyDay: true, isAnyWeekday: false });
-    expect(moments("0 0 13 * ?")).toMatchObject({ isAnyDay: false, isAnyWeekday: true });
+    expect(moments("*/90 0 */1 1 1").pattern).toBe("0 0 * 1 1");
+    expect(moments("0 0 13 1 ?").pattern).toBe("0 0 13 1 *");
+  });
+
+  it("knows the days that no year has", () => {
+    const never = ["0 0 30 2 *", "0 0 31 2,4,6,9,11 *"];
+    const others = ["0 0 29 2 *", "0 0 30 2 mon", "0 0 31 2,3 *"];
+    expect([...never, ...others].filter((text) => moments(text).isNever)).toEqual(never);
   });
 
   it("reads words", () => {

@@ -1,18 +1,15 @@
 /**
- * Parses cron schedules in linear time. The five fields (minute, hour, day of the month, month, weekday) are each `*`,
- * a number, a range, a list or a step. One word such as `@daily` may replace them.
+ * Checks that a schedule is in Kubernetes' dialect of cron, with its messages. The five fields (minute, hour, day of the month,
+ * month, weekday) are each `*`, a number, a range, a list or a step. One word such as `@daily` may replace them.
  */
 
-/** The parsed fields of a schedule. If both day and weekday are restricted, either may match, as in cron. */
-export interface CronFields {
-  readonly minutes: ReadonlySet<number>;
-  readonly hours: ReadonlySet<number>;
-  readonly days: ReadonlySet<number>;
-  readonly months: ReadonlySet<number>;
-  /** 0 is Sunday. */
-  readonly weekdays: ReadonlySet<number>;
-  readonly isAnyDay: boolean;
-  readonly isAnyWeekday: boolean;
+interface CronFields {
+  /** The five fields as plain lists, which all dialects read alike. If neither day nor weekday is `*`, either may match. */
+  readonly pattern: string;
+  /** Whether it leaves out hours of the day, so that its times depend on the zone's hour. */
+  readonly namesHours: boolean;
+  /** Whether no year has its days, as with 30 February. */
+  readonly isNever: boolean;
 }
 
 export type CronSchedule = CronFields | { readonly everySeconds: number };
@@ -25,6 +22,7 @@ interface Bounds {
 
 const lengthMax = 256;
 const monthNames = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
+const shortMonthDays: Readonly<Record<number, number>> = { 2: 29, 4: 30, 6: 30, 9: 30, 11: 30 };
 const weekdayNames = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 const bounds = {
   minute: { first: 0, last: 59 },
@@ -55,14 +53,15 @@ export function parseCronSchedule(text: string): CronSchedule | string {
   if (fields.length !== 5) return `expected exactly 5 fields, found ${fields.length}: [${fields.join(" ")}]`;
   const [minute = "", hour = "", day = "", month = "", weekday = ""] = fields;
   try {
+    const minutes = parseField(minute, bounds.minute);
+    const hours = parseField(hour, bounds.hour);
+    const days = parseField(day, bounds.day);
+    const months = parseField(month, bounds.month);
+    const weekdays = parseField(weekday, bounds.weekday);
     return {
-      minutes: parseField(minute, bounds.minute),
-      hours: parseField(hour, bounds.hour),
-      days: parseField(day, bounds.day),
-      months: parseField(month, bounds.month),
-      weekdays: parseField(weekday, bounds.weekday),
-      isAnyDay: isWildcard(day),
-      isAnyWeekday: isWildcard(weekday),
+      pattern: [minutes, hours, isWildcard(day) ? "*" : days, months, isWildcard(weekday) ? "*" : weekdays].join(" "),
+      namesHours: hours.length < 24,
+      isNever: isWildcard(weekday) && months.every((each) => Math.min(...days) > (shortMonthDays[each] ?? 31)),
     };
   } catch (error) {
     if (error instanceof ScheduleError) return error.message;
@@ -76,8 +75,8 @@ function isWildcard(field: string): boolean {
   return field.split(",").some((part) => /^[*?](\/1)?$/.test(part));
 }
 
-function parseField(field: string, within: Bounds): Set<number> {
-  return new Set(field.split(",").flatMap((part) => expandRange(part, within)));
+function parseField(field: string, within: Bounds): number[] {
+  return [...new Set(field.split(",").flatMap((part) => expandRange(part, within)))];
 }
 
 function expandRange(part: string, within: Bounds): number[] {

@@ -3,7 +3,6 @@ import { describe, expect, it } from "vitest";
 import { parseCronSchedule } from "../../kinds/batch/cron-schedule.ts";
 import { formatTime } from "../../meta/time.ts";
 import { nextRunTime, pastRuns } from "./schedule-times.ts";
-import { runtimeTimeZone } from "./time-zone.ts";
 
 function scheduleOf(text: string) {
   const schedule = parseCronSchedule(text);
@@ -15,12 +14,9 @@ function scheduleOf(text: string) {
 function times(text: string, from: string, count: number, timeZone = "UTC"): string[] {
   const schedule = scheduleOf(text);
   const found: string[] = [];
-  for (
-    let at = nextRunTime(schedule, runtimeTimeZone(timeZone), Date.parse(from));
-    at !== undefined && found.length < count;
-  ) {
+  for (let at = nextRunTime(schedule, timeZone, Date.parse(from)); at !== undefined && found.length < count;) {
     found.push(formatTime(at).slice(5, 16));
-    at = nextRunTime(schedule, runtimeTimeZone(timeZone), at);
+    at = nextRunTime(schedule, timeZone, at);
   }
   return found;
 }
@@ -40,9 +36,7 @@ describe("a schedule comes", () => {
   });
 
   it("never, on 30 February", () => {
-    expect(
-      nextRunTime(scheduleOf("0 0 30 2 *"), runtimeTimeZone("Europe/Berlin"), Date.parse("2026-01-01T00:00:00Z")),
-    ).toBeUndefined();
+    expect(nextRunTime(scheduleOf("0 0 30 2 *"), "Europe/Berlin", Date.parse("2026-01-01T00:00:00Z"))).toBeUndefined();
   });
 
   it.each([
@@ -75,7 +69,7 @@ describe("a schedule comes", () => {
 describe("the times that have passed", () => {
   const nowMs = Date.parse("2026-06-01T12:00:30Z");
   const since = (ms: number, text = "* * * * *") => {
-    const { latestMs, areMany } = pastRuns(scheduleOf(text), runtimeTimeZone("UTC"), nowMs - ms, nowMs);
+    const { latestMs, areMany } = pastRuns(scheduleOf(text), "UTC", nowMs - ms, nowMs);
     return [latestMs === undefined ? undefined : formatTime(latestMs).slice(5, 16), areMany];
   };
 
@@ -90,15 +84,25 @@ describe("the times that have passed", () => {
     expect(since(ms, text)).toEqual([latest, areMany]);
   });
 
+  it("include both times of a repeated hour, and none of a skipped one", () => {
+    const latest = (now: string) =>
+      formatTime(pastRuns(scheduleOf("30 2 * * *"), "Europe/Berlin", 0, Date.parse(now)).latestMs ?? 0);
+    expect(latest("2026-10-25T01:29:59Z")).toBe("2026-10-25T00:30:00Z");
+    expect(latest("2026-10-25T01:30:00Z")).toBe("2026-10-25T01:30:00Z");
+    expect(latest("2026-03-29T12:00:00Z")).toBe("2026-03-28T01:30:00Z");
+  });
+
   it("are the minutes whose fields match, in any zone", async () => {
     const field = (max: number) =>
       fc.oneof(fc.constant("*"), fc.integer({ min: 1, max }).map(String), fc.constant("*/7"));
+    const fits = (text: string, value: number, first: number) =>
+      text === "*" || (text === "*/7" ? (value - first) % 7 === 0 : value === Number(text));
     const zones = fc.constantFrom("UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Asia/Kathmandu");
     const start = fc.integer({ min: Date.UTC(2026, 0, 1), max: Date.UTC(2027, 0, 1) });
     await fc.assert(
       fc.property(field(59), field(23), field(28), zones, start, (minute, hour, day, timeZone, startMs) => {
         const schedule = scheduleOf(`${minute} ${hour} ${day} * *`);
-        const next = nextRunTime(schedule, runtimeTimeZone(timeZone), startMs);
+        const next = nextRunTime(schedule, timeZone, startMs);
         const format = new Intl.DateTimeFormat("en-GB", {
           timeZone,
           day: "2-digit",
@@ -107,12 +111,7 @@ describe("the times that have passed", () => {
         });
         const matches = (atMs: number) => {
           const [dayNow = 0, hourNow = 0, minuteNow = 0] = format.format(atMs).match(/\d+/g)?.map(Number) ?? [];
-          return (
-            "minutes" in schedule &&
-            schedule.days.has(dayNow) &&
-            schedule.hours.has(hourNow) &&
-            schedule.minutes.has(minuteNow)
-          );
+          return fits(day, dayNow, 1) && fits(hour, hourNow, 0) && fits(minute, minuteNow, 0);
         };
         const limitMs = Math.min(next ?? 0, startMs + 2 * 86_400_000);
         for (let at = (Math.floor(startMs / 60_000) + 1) * 60_000; at < limitMs; at += 60_000)

@@ -8,7 +8,7 @@ import { ApiError } from "#api/api-error.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { isConditionTrue } from "#api/meta/condition.ts";
-import { metricsContentType } from "#lib/render-metrics.ts";
+import { metricsContentType } from "#lib/metrics.ts";
 import { boardHardwareSchema } from "#protocol/board-hardware.ts";
 import type { BoardStreams, StreamRequest } from "#protocol/board-stream.ts";
 import { uplinkUseSchema } from "#protocol/telemetry/node-telemetry.ts";

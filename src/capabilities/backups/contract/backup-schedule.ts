@@ -20,8 +20,7 @@ import { time } from "#api/meta/time.ts";
 import { typeMeta } from "#api/meta/type-meta.ts";
 import { ageColumn, formatAge, nameColumn } from "#api/printing.ts";
 import type { Resource } from "#api/resource.ts";
-import { nextRunTime } from "#api/rules/cron-job/schedule-times.ts";
-import { isTimeZone, type TimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { isTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { type Cause, forbidden, invalid, required } from "#api/validation/cause.ts";
 import { validateEach, validateText } from "#api/validation/checks.ts";
 import { validateLabelSelector } from "#api/validation/label-selector.ts";
@@ -217,16 +216,6 @@ export function mostImportantCondition({ status: { conditions } }: BackupSchedul
   return backedUp?.status !== "False" && readable?.status === "False" ? readable : backedUp;
 }
 
-/** The first time after `afterMs` at which a backup is due. */
-export function nextScheduledMs(
-  { schedule }: BackupScheduleSpec,
-  timeZone: TimeZone,
-  afterMs: number,
-): number | undefined {
-  const parsed = parseCronSchedule(schedule);
-  return typeof parsed === "string" ? undefined : nextRunTime(parsed, timeZone, afterMs);
-}
-
 /** The merge patch of a schedule that starts a backup. */
 export function buildBackupNowPatch(nowMs: number): object {
   return { metadata: { annotations: { [backupNowAnnotation]: new Date(nowMs).toISOString() } } };
@@ -323,5 +312,5 @@ function checkExcludedEntry(entry: string): string | undefined {
 function checkCronSchedule(text: string): string | undefined {
   const schedule = parseCronSchedule(text);
   if (typeof schedule === "string") return schedule;
-  return nextRunTime(schedule, () => 0, 0) === undefined ? "names a date that does not exist" : undefined;
+  return "pattern" in schedule && schedule.isNever ? "names a date that does not exist" : undefined;
 }

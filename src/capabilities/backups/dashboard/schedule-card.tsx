@@ -3,13 +3,13 @@
 import { useSignal } from "@preact/signals";
 import { apiPath } from "#api/api-path.ts";
 import { findCondition } from "#api/meta/condition.ts";
-import { isTimeZone, runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
 import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
 import { Ago, Badge } from "#dashboard/parts/figures.tsx";
 import { LongName } from "#dashboard/parts/long-name.tsx";
 import { Facts } from "#dashboard/parts/page.tsx";
 import { formatBytes, startSentence } from "#dashboard/state/format-values.ts";
+import { isZoneOfBrowser } from "#dashboard/state/read-time-zone.ts";
 import type { Tone } from "#dashboard/state/tone.ts";
 import { now, session } from "#dashboard/store.ts";
 import {
@@ -20,9 +20,9 @@ import {
   formatRepositoryLocation,
   isBackupRequested,
   mostImportantCondition,
-  nextScheduledMs,
   partlySavedReason,
 } from "../contract/backup-schedule.ts";
+import { nextScheduledMs } from "../contract/next-scheduled.ts";
 import { parseClaimKey, statusEntriesByKey } from "../contract/source-entries.ts";
 import { administratorRight, backupsHref, restoreHref, schedulesRight } from "./backup-links.ts";
 import { BackupList } from "./backup-list.tsx";
@@ -126,7 +126,7 @@ function describeState(
 function describeNextRun(spec: BackupScheduleSpec, nowMs: number): string {
   const { timeZone = "UTC" } = spec;
   if (spec.suspend === true) return "only on request";
-  const nextMs = isTimeZone(timeZone) ? nextScheduledMs(spec, runtimeTimeZone(timeZone), nowMs) : undefined;
+  const nextMs = isZoneOfBrowser(timeZone) ? nextScheduledMs(spec, nowMs) : undefined;
   return nextMs === undefined ? `${spec.schedule} (${timeZone})` : formatLocalTime(nextMs);
 }
 

@@ -7,7 +7,6 @@ import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.t
 import { findCondition, isConditionTrue, withCondition } from "#api/meta/condition.ts";
 import { formatTime, parseTime } from "#api/meta/time.ts";
 import type { ClaimTies } from "#api/rules/applications/claim-ties.ts";
-import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
 import type { DataUsers } from "#capabilities/volumes/contract/data-users.ts";
 import { restoreFailureAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
@@ -79,7 +78,6 @@ export interface RunContext {
   readonly current: () => BackupSchedule | undefined;
   /** Returns an error if a stolen board could open the repository. */
   readonly findExposure: () => BackupError | undefined;
-  readonly timeZone: TimeZone;
   /** Writes the schedule's status during the run. */
   readonly report: (status: Status) => Promise<void>;
   readonly signal: AbortSignal;
@@ -234,7 +232,7 @@ export class BackupRun {
   /** A retry for some claims counts as the run that it completes. */
   #classifyRun([last]: readonly Backup[]): Backup["run"] {
     if (this.#scope === "rest") return last?.run;
-    return isDueByClock(this.#schedule, this.#startMs, this.#context.timeZone) ? "scheduled" : "extra";
+    return isDueByClock(this.#schedule, this.#startMs) ? "scheduled" : "extra";
   }
 
   #statusWithUnusedPaths(): Status {
@@ -291,8 +289,8 @@ export class BackupRun {
   }
 
   #isWholeRunWaiting(): boolean {
-    const { current, clock, timeZone, ports } = this.#context;
-    const due = planRun(current() ?? this.#schedule, undefined, epochMs(clock.now()), timeZone, ports.rekey);
+    const { current, clock, ports } = this.#context;
+    const due = planRun(current() ?? this.#schedule, undefined, epochMs(clock.now()), ports.rekey);
     return this.#scope === "rest" && due === "all";
   }
 
@@ -334,7 +332,7 @@ export class BackupRun {
   }
 
   async #removeOldBackups(session: RepositorySession, boards: BoardRepositories): Promise<void> {
-    const { claims, clock, timeZone } = this.#context;
+    const { claims, clock } = this.#context;
     const waiting = Array.from(claims.values()).flatMap((claim) => {
       const request = readRestoreRequest(claim);
       const isUnderWay =
@@ -360,7 +358,7 @@ export class BackupRun {
       awaited: waiting,
       damagedBoards: boards.damaged,
       nowMs,
-      timeZone,
+      timeZone: this.#schedule.spec.timeZone ?? "UTC",
     });
     const left = await this.#removeFromMain(session, present, removal);
     await this.#removeFromBoards(session, boards, present, left);

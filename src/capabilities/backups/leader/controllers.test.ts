@@ -3,7 +3,6 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { formatTime } from "#api/meta/time.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { ownBoardLabel } from "#api/rules/volumes/per-board-claims.ts";
 import { runReader } from "#capabilities/board-jobs/contract/run-data.ts";
 import { backupHoldings } from "#capabilities/theft/contract/holdings/backup-holdings.ts";
@@ -153,7 +152,6 @@ beforeEach(async () => {
     get rekey() {
       return rekey;
     },
-    timeZones: runtimeTimeZone,
     timeMs: () => (isClockSet ? epochMs(clock.now()) : undefined),
     takeState: async () => ({ parts: [], keys: fleetKeys }),
   };

@@ -1,18 +1,17 @@
 import { findCondition } from "#api/meta/condition.ts";
 import { parseTime } from "#api/meta/time.ts";
-import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
 import {
   type BackupSchedule,
   backedUpCondition,
   backupNowAnnotation,
   exposedReason,
   meteredReason,
-  nextScheduledMs,
   offlineReason,
   readableCondition,
   removedReason,
   unfinishedReason,
 } from "../contract/backup-schedule.ts";
+import { nextScheduledMs } from "../contract/next-scheduled.ts";
 
 /** Reasons of `BackedUp`: a backup was made, but some claims are not in it, or old backups were not removed. */
 export const claimsFailedReason = "ClaimsFailed";
@@ -49,7 +48,6 @@ export function planRun(
   schedule: BackupSchedule,
   failures: Failures | undefined,
   nowMs: number,
-  timeZone: TimeZone,
   rekey: string | undefined,
 ): Scope | undefined {
   const { metadata, spec, status } = schedule;
@@ -57,10 +55,10 @@ export function planRun(
   if (request !== undefined && request !== status.request) return "all";
   if (spec.suspend === true) return undefined;
   if (metadata.generation !== status.observedGeneration) return "all";
-  if (failures !== undefined && !isDueSince(schedule, failures.lastMs, nowMs, timeZone)) {
+  if (failures !== undefined && !isDueSince(schedule, failures.lastMs, nowMs)) {
     if (nowMs < failures.lastMs + Math.min(2 ** (failures.count - 1) * minuteMs, hourMs)) return undefined;
   }
-  if (isDueByClock(schedule, nowMs, timeZone) || status.rekey !== rekey) return "all";
+  if (isDueByClock(schedule, nowMs) || status.rekey !== rekey) return "all";
   const condition = findCondition(status.conditions, backedUpCondition);
   if (condition?.status === "True") return undefined;
   if (condition?.reason === notPrunedReason) return "rest";
@@ -88,14 +86,14 @@ export function isCatchUpDue(
 }
 
 /** Whether the schedule itself calls for a backup now, whatever else may have started the run. */
-export function isDueByClock(schedule: BackupSchedule, nowMs: number, timeZone: TimeZone): boolean {
+export function isDueByClock(schedule: BackupSchedule, nowMs: number): boolean {
   if (schedule.spec.suspend === true) return false;
   const lastMs = parseTime(schedule.status.lastBackupTime ?? "");
-  return lastMs === undefined || isDueSince(schedule, lastMs, nowMs, timeZone);
+  return lastMs === undefined || isDueSince(schedule, lastMs, nowMs);
 }
 
-function isDueSince({ spec }: BackupSchedule, sinceMs: number, nowMs: number, timeZone: TimeZone): boolean {
-  return sinceMs > nowMs + hourMs || (nextScheduledMs(spec, timeZone, sinceMs) ?? Number.POSITIVE_INFINITY) <= nowMs;
+function isDueSince({ spec }: BackupSchedule, sinceMs: number, nowMs: number): boolean {
+  return sinceMs > nowMs + hourMs || (nextScheduledMs(spec, sinceMs) ?? Number.POSITIVE_INFINITY) <= nowMs;
 }
 
 export function awaitsCatchUp(reason: string | undefined): boolean {
@@ -117,11 +115,11 @@ export function isLeftOut(reason: string | undefined): boolean {
 }
 
 /** A backup is too old when the next one is overdue by a whole interval, but by at least an hour and at most a day. */
-export function backupStaleAtMs({ metadata, spec, status }: BackupSchedule, timeZone: TimeZone): number | undefined {
+export function backupStaleAtMs({ metadata, spec, status }: BackupSchedule): number | undefined {
   const lastMs = parseTime(status.lastBackupTime ?? metadata.creationTimestamp ?? "");
-  const dueMs = lastMs === undefined ? undefined : nextScheduledMs(spec, timeZone, lastMs);
+  const dueMs = lastMs === undefined ? undefined : nextScheduledMs(spec, lastMs);
   if (dueMs === undefined || spec.suspend === true) return undefined;
-  const intervalMs = (nextScheduledMs(spec, timeZone, dueMs) ?? dueMs) - dueMs;
+  const intervalMs = (nextScheduledMs(spec, dueMs) ?? dueMs) - dueMs;
   return dueMs + Math.min(Math.max(intervalMs, hourMs), dayMs);
 }
 

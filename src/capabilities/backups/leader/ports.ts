@@ -1,7 +1,6 @@
 /** The ports that the backup controllers need from their voter. */
 
 import type { Secret } from "#api/kinds/secret.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import type { ObjectCache } from "#client/object-cache.ts";
 import type { BoardStreams } from "#protocol/board-stream.ts";
 import type { BackupOwner } from "../contract/backup-catalogue.ts";
@@ -20,7 +19,6 @@ export interface BackupPorts extends JobPorts, Omit<BackupOwner, "schedule"> {
   readonly rekey?: string | undefined;
   /** The time for schedules; undefined while the clock may be wrong. */
   readonly timeMs: () => number | undefined;
-  readonly timeZones: TimeZones;
   /** Takes a snapshot of the fleet's state and keys, as `bramble snapshot save` does. */
   readonly takeState: () => Promise<{ readonly parts: JobInput; readonly keys: string | undefined }>;
 }

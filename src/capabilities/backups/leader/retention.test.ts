@@ -33,7 +33,7 @@ function backupsToKeep(
     pinned: [],
     awaited: [],
     nowMs: Date.UTC(2026, 5, 1),
-    timeZone: () => 0,
+    timeZone: "UTC",
   };
   const { snapshots: forgotten } = planRemoval(
     { snapshots: days.flatMap((day) => backupAt(day, owner, repeating.includes(day) ? 1 : undefined)), unreadable: [] },
@@ -55,7 +55,7 @@ it.each<[Retention["keep"], string[]]>([
 ])("%j keeps %j", (keep, kept) => expect(backupsToKeep(days, { keep })).toEqual(kept));
 
 it("counts days in the schedule's zone", () => {
-  const timeZone = () => 2 * 3_600_000;
+  const timeZone = "Africa/Johannesburg";
   expect(backupsToKeep(["03-01T21", "03-01T23"], { keep: { last: 1, daily: 2 }, timeZone })).toHaveLength(2);
 });
 
@@ -90,7 +90,7 @@ it("removes first passes, and nothing of other programs, schedules, or an earlie
     pinned: [],
     awaited: [],
     nowMs: Date.UTC(2026, 5, 1),
-    timeZone: () => 0,
+    timeZone: "UTC",
   };
   expect(planRemoval({ snapshots, unreadable: [] }, retention).snapshots).toEqual([shortId(firstPass?.id ?? "")]);
   // The state of that run may be the unreadable snapshot.

@@ -1,6 +1,6 @@
 /** Decides which snapshots a repository no longer needs. Pure. */
 
-import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { zonedTime } from "#api/rules/cron-job/time-zone.ts";
 import { sameJson } from "#lib/same-json.ts";
 import {
   type Backup,
@@ -34,10 +34,8 @@ export interface Retention {
   /** The boards whose repositories are damaged. All their backups stay, because only old ones may be intact. */
   readonly damagedBoards?: readonly string[];
   readonly nowMs: number;
-  readonly timeZone: TimeZone;
+  readonly timeZone: string;
 }
-
-const dayMs = 86_400_000;
 
 export interface Removal {
   /** The snapshots of the main repository to delete. */
@@ -179,17 +177,16 @@ function backupsToKeep(history: readonly Backup[], retention: Retention): Backup
 function applyRules(history: readonly Backup[], { keep, timeZone }: Retention): Backup[] {
   // Sorts by timestamp, so that a wrongly dated backup can displace others only in its own day, week or month.
   const byTime = history.toSorted((one, other) => other.timeMs - one.timeMs);
-  const lastOfEach = (count: number | undefined, periodOf: (day: number) => number | string) => {
-    const periods = Map.groupBy(byTime, ({ timeMs }) => periodOf(Math.floor((timeMs + timeZone(timeMs)) / dayMs)));
+  const lastOfEach = (count: number | undefined, periodOf: (day: Temporal.PlainDate) => string) => {
+    const periods = Map.groupBy(byTime, ({ timeMs }) => periodOf(zonedTime(timeMs, timeZone).toPlainDate()));
     return Array.from(periods.values())
       .slice(0, count ?? 0)
       .flatMap((backups) => backups.slice(0, 1));
   };
   return [
     ...history.slice(0, keep.last),
-    ...lastOfEach(keep.daily, (day) => day),
-    // Adding 3 makes weeks start on Monday, because 1970 began on a Thursday.
-    ...lastOfEach(keep.weekly, (day) => Math.floor((day + 3) / 7)),
-    ...lastOfEach(keep.monthly, (day) => new Date(day * dayMs).toISOString().slice(0, 7)),
+    ...lastOfEach(keep.daily, (day) => day.toString()),
+    ...lastOfEach(keep.weekly, (day) => `${day.yearOfWeek} ${day.weekOfYear}`),
+    ...lastOfEach(keep.monthly, (day) => `${day.year} ${day.month}`),
   ];
 }

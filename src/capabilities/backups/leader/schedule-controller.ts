@@ -64,7 +64,6 @@ export function backupScheduleController<T extends ApiObject>(
   const catchUps = new Map<string, Failures>();
   const runs = new Cancellations();
   const ledSinceMs = clock.monotonicMs();
-  const scheduleTimeZone = ({ spec }: BackupSchedule) => ports.timeZones(spec.timeZone ?? "UTC");
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
     const schedule = schedules.cache.get(name);
@@ -96,7 +95,7 @@ export function backupScheduleController<T extends ApiObject>(
     if (isEarly && Array.from(claims.cache.values()).some(isSearching)) return undefined;
     const lacksState = findCondition(status.conditions, backedUpCondition)?.reason === exposedReason;
     if (lacksState && spec.suspend !== true && findExposure(schedule, secrets.cache) === undefined) return "all";
-    const scope = planRun(schedule, failures.get(metadata.name), nowMs, scheduleTimeZone(schedule), ports.rekey);
+    const scope = planRun(schedule, failures.get(metadata.name), nowMs, ports.rekey);
     return scope ?? (isCatchUpDue(schedule, isConnected, catchUps.get(metadata.name), nowMs) ? "rest" : undefined);
   }
 
@@ -122,7 +121,6 @@ export function backupScheduleController<T extends ApiObject>(
       client,
       clock,
       ports,
-      timeZone: scheduleTimeZone(schedule),
       report,
       signal,
       current: () => schedules.cache.get(name),
@@ -145,7 +143,7 @@ export function backupScheduleController<T extends ApiObject>(
     const { name, uid } = schedule.metadata;
     const current = { ...(schedules.cache.get(name) ?? schedule), status: given };
     const wanted = withOlderBackupsCondition(current, (key) => claims.cache.get(key), formatTime(clock.now()));
-    const fromMs = backupStaleAtMs({ ...schedule, status: wanted }, scheduleTimeZone(schedule));
+    const fromMs = backupStaleAtMs({ ...schedule, status: wanted });
     const status = Object.entries({ ...wanted, staleTime: fromMs === undefined ? undefined : formatTime(fromMs) });
     const present = Object.fromEntries(status.filter(([, value]) => value !== undefined));
     if (sameJson(present, schedules.cache.get(name)?.status)) return;

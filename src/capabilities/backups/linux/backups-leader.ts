@@ -35,7 +35,7 @@ export function backupsLeader<T extends ApiObject>(
 }
 
 export function backupPorts(leader: Leader): BackupPorts {
-  const { board, replicated, keyring, boardStreams: boards, caPem, timeMs, timeZones } = leader;
+  const { board, replicated, keyring, boardStreams: boards, caPem, timeMs } = leader;
   const { node, fleet, ports, podCidr, serviceCidr } = board.identity;
   const options = {
     store: replicated,
@@ -54,7 +54,6 @@ export function backupPorts(leader: Leader): BackupPorts {
     authority: toAuthorityId(certificateSha256(leader.foundingCaPem ?? caPem)),
     rekey: leader.foundingCaPem === undefined ? undefined : toAuthorityId(certificateSha256(caPem)),
     timeMs,
-    timeZones,
     takeState: async () => ({ parts: sendInChunks(await writeSnapshot(options)), keys: keyring.text }),
   };
 }

@@ -5,7 +5,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { ownBoardLabel } from "#api/rules/volumes/per-board-claims.ts";
 import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
 import { runReader } from "#capabilities/board-jobs/contract/run-data.ts";
@@ -143,7 +142,6 @@ beforeEach(async () => {
     fleet: "home",
     authority: "ca",
     rekey: undefined,
-    timeZones: runtimeTimeZone,
     timeMs: () => api.clock.nowMs(),
     takeState: async () => ({ parts: [Buffer.from("state")], keys: undefined }),
   };

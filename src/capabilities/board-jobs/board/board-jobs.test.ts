@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { label } from "#agent/pod/observed-pod.ts";
 import { formatTime } from "#api/meta/time.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import type { RunHolds } from "#capabilities/volumes/contract/run-holds.ts";
 import type { PathHold } from "#capabilities/volumes/contract/volume-access.ts";
 import { seededRandom } from "#lib/random.ts";
@@ -24,7 +23,7 @@ async function startBoard(order: object = {}, container: object = {}, pod: objec
   const bench = await agentBench();
   const { board, clock, engine } = bench;
   onTestFinished(() => board.remove());
-  const time = { isSure: () => true, zoneName: () => "Asia/Tokyo", zones: runtimeTimeZone };
+  const time = { isSure: () => true, zoneName: () => "Asia/Tokyo" };
   let jobs: BoardJobsExtension | undefined;
   let boots = 0;
   const start = async () => {

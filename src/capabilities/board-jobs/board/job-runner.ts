@@ -9,7 +9,6 @@ import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
 import { type Pod, podSchema } from "#api/kinds/pod.ts";
 import { isPodFinished } from "#api/kinds/pod-state.ts";
 import type { PodStatus } from "#api/kinds/pod-status.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import type { RunHold, RunHolds } from "#capabilities/volumes/contract/run-holds.ts";
 import { epochMs } from "#lib/dates.ts";
 import { messageOf } from "#lib/errors.ts";
@@ -17,7 +16,7 @@ import type { JobReport } from "../contract/run.ts";
 import { modelPodName, type SliceOrder } from "../contract/slice-order.ts";
 import { findDataObstacle } from "./find-data-obstacle.ts";
 import { JobImages, type Lack } from "./job-images.ts";
-import { localTimes, namesHours } from "./local-times.ts";
+import { localTimes } from "./local-times.ts";
 import { needsSaving, type Plan, planJob } from "./plan.ts";
 import { readLogEnd } from "./read-log-end.ts";
 import { emptyRecord, endRun, findRunning, type JobRecord, type RunEnd, setAside, toMessage } from "./record.ts";
@@ -27,7 +26,6 @@ import { type CurrentRun, type SavedJob, toSavedObject } from "./saved-job.ts";
 export interface BoardTime {
   isSure(): boolean;
   zoneName(): string;
-  readonly zones: TimeZones;
 }
 
 export interface RunnerContext {
@@ -205,13 +203,12 @@ export class JobRunner {
     const timeZone = schedule && (order.timeZone ?? time.zoneName());
     const lack = isDone ? undefined : this.#findLack(order.version);
     const isDateSure = time.isSure();
-    const hasHours = schedule !== undefined && timeZone !== undefined && namesHours(schedule);
     const plan = planJob(
       { ...this.#record, job: nameJob(metadata) },
       {
         order,
-        zone: hasHours ? { name: timeZone, find: time.zones } : undefined,
-        next: schedule && localTimes(schedule, time.zones(timeZone ?? "UTC")),
+        zone: schedule && "pattern" in schedule && schedule.namesHours ? timeZone : undefined,
+        next: schedule && localTimes(schedule, timeZone ?? "UTC"),
         clocks: { dateMs: epochMs(clock.now()), monotonicMs: clock.monotonicMs() - processStartMs, process },
         isDateSure,
         lack: this.#fault ?? lack?.message,

@@ -1,13 +1,12 @@
 import { expect, it } from "vitest";
 import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { assert } from "#lib/assert.ts";
 import { findLatestTime, localTimes } from "./local-times.ts";
 
 function inBerlin(text: string) {
   const schedule = parseCronSchedule(text);
   assert(typeof schedule !== "string", "the schedule is valid");
-  return localTimes(schedule, runtimeTimeZone("Europe/Berlin"));
+  return localTimes(schedule, "Europe/Berlin");
 }
 
 function listTimes(text: string, after: string, count: number): string[] {

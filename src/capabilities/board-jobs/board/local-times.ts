@@ -3,47 +3,21 @@
  * only the first time if the end of summer time repeats it. A schedule for every hour simply follows the clock. Pure.
  */
 import type { CronSchedule } from "#api/kinds/batch/cron-schedule.ts";
-import { nextRunTime } from "#api/rules/cron-job/schedule-times.ts";
-import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { createCron } from "#api/rules/cron-job/schedule-times.ts";
 
 /** Returns the first scheduled time after `afterMs`; infinity if there is none. */
 export type NextTime = (afterMs: number) => number;
 
 const minuteMs = 60_000;
-const dayMs = 24 * 60 * minuteMs;
-const never = Number.POSITIVE_INFINITY;
-const utc: TimeZone = () => 0;
 
-/** Whether the schedule names hours of the day, so that its times depend on the zone's hour. */
-export function namesHours(schedule: CronSchedule): boolean {
-  return !("everySeconds" in schedule) && schedule.hours.size < 24;
-}
-
-export function localTimes(schedule: CronSchedule, zone: TimeZone): NextTime {
+export function localTimes(schedule: CronSchedule, timeZone: string): NextTime {
   if ("everySeconds" in schedule) {
     // Counted from 1970, so that the times depend on no earlier run.
     const everyMs = schedule.everySeconds * 1_000;
     return (afterMs) => (Math.floor(afterMs / everyMs) + 1) * everyMs;
   }
-  if (!namesHours(schedule)) return (afterMs) => nextRunTime(schedule, zone, afterMs) ?? never;
-  return (afterMs) => {
-    let shownMs = nextRunTime(schedule, utc, afterMs + zone(afterMs));
-    while (shownMs !== undefined) {
-      const atMs = whenFirstShown(shownMs, zone);
-      if (atMs > afterMs) return atMs;
-      shownMs = nextRunTime(schedule, utc, shownMs);
-    }
-    return never;
-  };
-}
-
-/** The first moment at which the zone's clocks show `shownMs` or a later time. */
-function whenFirstShown(shownMs: number, zone: TimeZone): number {
-  const offsetsMs = [zone(shownMs - dayMs), zone(shownMs + dayMs)];
-  const latestMs = shownMs - Math.min(...offsetsMs);
-  let atMs = shownMs - Math.max(...offsetsMs);
-  while (atMs < latestMs && atMs + zone(atMs) < shownMs) atMs += minuteMs;
-  return atMs;
+  const cron = createCron(schedule.pattern, timeZone, { isDaily: schedule.namesHours });
+  return (afterMs) => cron.nextRun(new Date(afterMs))?.getTime() ?? Number.POSITIVE_INFINITY;
 }
 
 /** The last scheduled time after `afterMs` and up to `untilMs`. Searches growing periods, because years may have passed. */

@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import { type CronSchedule, parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import type { SliceOrder } from "../contract/slice-order.ts";
 import { localTimes } from "./local-times.ts";
 import { type Plan, planJob } from "./plan.ts";
@@ -55,12 +54,12 @@ class Board {
 
   #plan(): number | undefined {
     const { order, dateMs, isDateSure, lack } = this;
-    const next = this.#everyMs === undefined ? undefined : localTimes({ everySeconds: this.#everyMs / 1_000 }, () => 0);
+    const next = this.#everyMs === undefined ? undefined : localTimes({ everySeconds: this.#everyMs / 1_000 }, "UTC");
     const clocks = { dateMs, monotonicMs: this.#monotonicMs, process: `${this.#boots}` };
-    const zone = this.zone && { name: this.zone, find: runtimeTimeZone };
+    const zone = this.zone;
     const daily = zone && {
       zone,
-      next: localTimes(parseCronSchedule("0 6 * * *") as CronSchedule, zone.find(zone.name)),
+      next: localTimes(parseCronSchedule("0 6 * * *") as CronSchedule, zone),
     };
     this.last = planJob(this.record, { order, next, clocks, isDateSure, lack, ...daily });
     const { record, begun, againMs } = this.last;

@@ -4,7 +4,7 @@
  */
 
 import { parseTime } from "#api/meta/time.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import { zonedTime } from "#api/rules/cron-job/time-zone.ts";
 import type { SliceOrder } from "../contract/slice-order.ts";
 import { findLatestTime, type NextTime } from "./local-times.ts";
 import { addMisses, addRun, findRunning, type JobRecord, type Reading, type Span } from "./record.ts";
@@ -23,7 +23,7 @@ export interface Situation {
   /** Undefined for a job without a schedule. */
   readonly next: NextTime | undefined;
   /** The zone of a schedule that names times of the day. */
-  readonly zone?: { readonly name: string; readonly find: TimeZones } | undefined;
+  readonly zone?: string | undefined;
   /** `monotonicMs` counts from the start of the process. */
   readonly clocks: Reading;
   readonly isDateSure: boolean;
@@ -59,16 +59,20 @@ export function planJob(stored: JobRecord, situation: Situation): Plan {
 }
 
 /** A new zone owes nothing for the past, and does not repeat the time of the day at which the last run was made. */
-function followZone({ zone: before, lastStart }: JobRecord, { zone }: Situation, now: Reading): JobRecord["zone"] {
-  if (zone === undefined) return undefined;
-  const { name, find } = zone;
+function followZone(
+  { zone: before, lastStart }: JobRecord,
+  { zone: name }: Situation,
+  now: Reading,
+): JobRecord["zone"] {
+  if (name === undefined) return undefined;
   if (before === undefined || before.name === name) {
     // A later date was noted by a wrong clock.
     const isRight = (before?.changedMs ?? 0) <= now.dateMs + zonesApartMsMax;
     return before !== undefined && isRight ? before : { name };
   }
   const lastMs = lastStart?.scheduledMs ?? 0;
-  return { name, changedMs: Math.max(now.dateMs, lastMs + find(before.name)(lastMs) - find(name)(lastMs)) };
+  const sameTimeOfDay = zonedTime(lastMs, before.name).toPlainDateTime().toZonedDateTime(name);
+  return { name, changedMs: Math.max(now.dateMs, sameTimeOfDay.epochMilliseconds) };
 }
 
 /** A date that is not sure goes on from the last one, as if the board had not been off. */

@@ -6,7 +6,6 @@ import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
 import { validateTemplate } from "#api/kinds/validate-selected-template.ts";
 import { labelSelectorSchema } from "#api/meta/label-selector.ts";
 import { choiceText, define, definitionPrefix, flag, int32, text } from "#api/meta/schema.ts";
-import { nextRunTime } from "#api/rules/cron-job/schedule-times.ts";
 import { isTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { type Cause, forbidden, invalid, required } from "#api/validation/cause.ts";
 import { validateChoice, validateEach } from "#api/validation/checks.ts";
@@ -74,7 +73,7 @@ export function findScheduleFault(text: string): string | undefined {
     if (schedule.everySeconds < intervalSecondsMin) return "must leave at least a minute between runs";
     return schedule.everySeconds > intervalSecondsMax ? "must leave at most a year between runs" : undefined;
   }
-  return nextRunTime(schedule, () => 0, 0) === undefined ? "names a day that no year has" : undefined;
+  return schedule.isNever ? "names a day that no year has" : undefined;
 }
 
 function validateTimeZone({ schedule, timeZone }: BoardJobSpec): Cause[] {

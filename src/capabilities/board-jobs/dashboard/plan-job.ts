@@ -1,10 +1,10 @@
 /** Turns the input of the form for a new BoardJob into its manifest. Pure. */
 
 import { parseCronSchedule } from "#api/kinds/batch/cron-schedule.ts";
-import { isTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import type { LabelRequirement } from "#api/selectors/label-selector.ts";
 import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
 import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
+import { readTimeZone } from "#dashboard/state/read-time-zone.ts";
 import { FieldError } from "#lib/errors.ts";
 import { splitShellWords } from "#lib/split-shell-words.ts";
 import { buildBoardJob } from "../contract/build-board-job.ts";
@@ -41,7 +41,7 @@ export function planJob(form: JobForm): object {
     env: form.env.map((each) => ({ ...each, name: each.name.trim() })).filter(({ name, value }) => name + value !== ""),
     mounts: form.volumes.flatMap(({ text }, index) => (text.trim() === "" ? [] : readMount(text.trim(), index))),
     schedule,
-    timeZone: schedule === undefined ? undefined : readTimeZone(form.timeZone.trim()),
+    timeZone: schedule === undefined ? undefined : readTimeZone(form.timeZone),
     rolloutPolicy: schedule === undefined && form.isGradual ? gradualPolicyName : undefined,
     boards: form.where === "chosen" ? readBoards(form.boards) : [],
     selector: form.where === "label" ? readSelector(form.selector) : [],
@@ -72,11 +72,6 @@ function readSchedule({ when, time, cron }: JobForm): string | undefined {
   const parsed = parseCronSchedule(cron.trim());
   if (typeof parsed !== "string") return cron.trim();
   throw new FieldError("cron", `The schedule is not valid (${parsed}). Write it like 0 6 * * 1-5.`);
-}
-
-function readTimeZone(name: string): string | undefined {
-  if (name === "" || isTimeZone(name)) return name || undefined;
-  throw new FieldError("timeZone", "Enter a time zone such as Europe/Berlin, or leave the field empty.");
 }
 
 function readBoards(typed: readonly string[]): readonly string[] {

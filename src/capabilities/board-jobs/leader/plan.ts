@@ -6,7 +6,7 @@ import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import type { ResourceQuota } from "#api/kinds/resource-quota.ts";
 import { withCondition } from "#api/meta/condition.ts";
 import { formatTime, parseTime } from "#api/meta/time.ts";
-import { knownZoneOrUtc, type TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import { findTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { chargeQuota } from "#api/rules/quota/charge.ts";
 import { rolloutPolicyName } from "#capabilities/rollouts/contract/annotations.ts";
 import { isWithinHours } from "#capabilities/rollouts/contract/hours.ts";
@@ -56,7 +56,6 @@ export interface JobView {
   readonly reportOf: (board: string) => JobReport | undefined;
   /** How long the board has been online since the leader first saw its success. */
   readonly succeededMs: (board: string) => number;
-  readonly zones: TimeZones;
   readonly nowMs: number;
 }
 
@@ -162,7 +161,7 @@ function findLeavingBoards({ job, nodes }: JobView, selected: readonly Node[]): 
 }
 
 function stageBoards(
-  { job, findPolicy, succeededMs, zones, nowMs }: JobView,
+  { job, findPolicy, succeededMs, nowMs }: JobView,
   order: BoardJobOrder,
   begun: NonNullable<BoardJobStatus["stages"]>,
   standings: ReadonlyMap<Node, Standing>,
@@ -173,7 +172,7 @@ function stageBoards(
     if (state === "Unable" || state === "Refused") return [];
     const { name, annotations } = node.metadata;
     const zone = timeZone ?? annotations?.[timeZoneAnnotation] ?? "UTC";
-    const isOpen = windows === undefined || isWithinHours(windows, zones(knownZoneOrUtc(zone)), nowMs);
+    const isOpen = windows === undefined || isWithinHours(windows, findTimeZone(zone) ?? "UTC", nowMs);
     const isInHours = isOpen && !order.suspend;
     return {
       name,

@@ -128,7 +128,6 @@ export function boardJobsLeader(context: LeaderContext, reports: HeldReports, te
       findPolicy: (name) => policies.cache.get(name),
       reportOf: (board) => reports.reportOf(board, uid ?? ""),
       succeededMs: (board) => nowMs - (memory.succeededAtMs.get(board) ?? nowMs),
-      zones: context.timeZones,
       nowMs: epochMs(clock.now()),
     });
     const online = listBoardsIn(status, "Succeeded").filter((board) => isOnline(nodes.cache.get(board)));

@@ -3,7 +3,6 @@ import { StreamRefusal } from "#agent/streams/stream-refusal.ts";
 import { replyWithText } from "#agent/streams/stream-servers.ts";
 import { runHoldsService } from "#capabilities/volumes/contract/run-holds.ts";
 import { definePart } from "#platform/board/board-part.ts";
-import { boardTimeZones } from "#platform/host/board-time-zones.ts";
 import { ownTimeZone } from "#platform/host/own-time-zone.ts";
 import { type BoardJobsExtension, boardJobsExtension } from "../board/agent-extension.ts";
 
@@ -13,7 +12,7 @@ export const boardJobsPart = definePart({
   gives: { extension: agentExtensionList, streams: streamServersList },
   start({ board, services: { mark, summaries, holds } }) {
     let jobs: BoardJobsExtension | undefined;
-    const time = { isSure: () => board.time.certainMs !== undefined, zoneName: ownTimeZone, zones: boardTimeZones() };
+    const time = { isSure: () => board.time.certainMs !== undefined, zoneName: ownTimeZone };
     const onMark = (next: string | undefined) => {
       if (next !== mark.value) mark.send(next);
     };

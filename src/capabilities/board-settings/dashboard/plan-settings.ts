@@ -1,5 +1,5 @@
 /** Turns the form for a BoardSettings into changes of objects. Only what the user has edited changes. Pure. */
-import { isTimeZone } from "#api/rules/cron-job/time-zone.ts";
+
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
 import { toLabelSelector } from "#api/selectors/to-label-selector.ts";
@@ -8,6 +8,7 @@ import { applyMergePatch } from "#api-machinery/patch/merge-patch.ts";
 import { policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
 import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
 import type { PlannedChange } from "#dashboard/link/planned-change.ts";
+import { readTimeZone } from "#dashboard/state/read-time-zone.ts";
 import { FieldError, UsageError } from "#lib/errors.ts";
 import { isSsid, isWifiPassword, sshKeyPattern } from "#lib/host-settings.ts";
 import { sameJson } from "#lib/same-json.ts";
@@ -65,7 +66,7 @@ function buildSpecPatch(name: string, form: SettingsForm, opened: SettingsForm):
   };
   return {
     ...(isEdited("selector") && { nodeSelector: readSelector(form.selector) }),
-    ...(isEdited("timeZone") && { timeZone: readTimeZone(form.timeZone.trim()) }),
+    ...(isEdited("timeZone") && { timeZone: readTimeZone(form.timeZone) ?? null }),
     ...(isEdited("timeServers") && {
       timeServers: form.timeServers.match(/[^\s,;]+/g) ?? (opened.timeServers ? [] : null),
     }),
@@ -90,11 +91,6 @@ function readSelector(text: string): object | null {
   const selector = parsed.ok ? toLabelSelector(parsed.requirements) : undefined;
   if (selector !== undefined) return selector;
   throw new FieldError("selector", "Write labels as role=till, with commas between them.");
-}
-
-function readTimeZone(name: string): string | null {
-  if (name === "" || isTimeZone(name)) return name || null;
-  throw new FieldError("timeZone", "Enter a time zone such as Europe/Berlin, or leave the field empty.");
 }
 
 /** A network's name and password may begin and end with spaces. */

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ownFeatures } from "#api/declared-features.ts";
 import { secretResource } from "#api/kinds/secret.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { makeNode } from "#test/support/client/objects.ts";
 import { type BoardSettings, boardSettingsResource } from "../contract/board-settings.ts";
 import { listBoardsIn } from "../contract/board-settings-status.ts";
@@ -70,7 +69,6 @@ function makeFleet(names: string, ...specs: object[]) {
           steadyMs: () => fleet.steadyMs,
           orderedMs: () => fleet.steadyMs,
           timeMs: 0,
-          zones: runtimeTimeZone,
           now: "2026-01-01T00:00:00Z",
         }).map(({ object, status }) => ({ ...object, status }));
       return fleet.first().status;

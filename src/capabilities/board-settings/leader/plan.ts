@@ -26,7 +26,7 @@ import { isConnected, judgeBoard, type Standing, selectsBoard } from "./judge-bo
 import { type FindSecret, resolveSettings } from "./resolve-settings.ts";
 import { buildConditions, describeProgress, groupBoards, type Progress } from "./summarize.ts";
 
-export interface SettingsView extends Pick<FleetState, "nodes" | "voters" | "timeMs" | "zones"> {
+export interface SettingsView extends Pick<FleetState, "nodes" | "voters" | "timeMs"> {
   readonly objects: readonly BoardSettings[];
   readonly findSecret: FindSecret;
   readonly findPolicy: (name: string) => RolloutPolicy | undefined;
@@ -152,7 +152,7 @@ function stageBoards(object: BoardSettings, version: string, boards: readonly Ju
   const { metadata, status } = object;
   const annotations = { ...metadata.annotations, [policyAnnotation]: rolloutPolicyName(object) ?? gradualPolicyName };
   const settings = readRolloutSettings({ metadata: { ...metadata, annotations }, spec: {} }, view.findPolicy);
-  const closedFor = createHoursCheck(settings.hours, view.timeMs, view.zones);
+  const closedFor = createHoursCheck(settings.hours, view.timeMs);
   const isInHours = (node: Node) => closedFor(node) === undefined;
   const isNew = status.version !== version || view.orderedMs(object) < answerMsMax;
   const awaitsAnswers = isNew && boards.some(({ standing }) => standing.readiness === "unaware");

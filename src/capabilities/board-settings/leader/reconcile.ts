@@ -64,7 +64,6 @@ export function boardSettingsLeader(context: LeaderContext, listVoters: () => re
       steadyMs: boardWatches.update(states, clock.monotonicMs()),
       orderedMs: ({ metadata }) => versionMs(`${metadata.uid}`),
       timeMs: context.timeMs(),
-      zones: context.timeZones,
       now: formatTime(clock.now()),
     });
     for (const { object, status } of plans) await statusWriter.write(object, status, undefined, signal);

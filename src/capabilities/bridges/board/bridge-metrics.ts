@@ -9,10 +9,8 @@ export function buildBridgeMetrics(bridges: readonly BridgeTelemetry[]): MetricF
   const buildFamily = (name: string, help: string, read: (bridge: BridgeTelemetry) => readonly Value[]) => ({
     name,
     help,
-    type: name.endsWith("_total") ? ("counter" as const) : ("gauge" as const),
     samples: bridges.flatMap((bridge) =>
       read(bridge).map(({ value, labels }) => ({
-        suffix: "",
         labels: { namespace: bridge.namespace, bridge: bridge.name, ...labels },
         value,
       })),

@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { formatTime } from "#api/meta/time.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import {
   announcement,
   type RolloutBench,
@@ -17,7 +16,7 @@ beforeEach(async () => {
   bench = await rolloutBench();
   isClockTrusted = true;
   const trustedMs = () => (isClockTrusted ? bench.clock.nowMs() : undefined);
-  bench.board.options = { localTime: { trustedMs, zoneName: () => "Europe/Berlin", zones: runtimeTimeZone } };
+  bench.board.options = { localTime: { trustedMs, zoneName: () => "Europe/Berlin" } };
   bench.losePower();
   bench.board.voter.put(sensorPod("1"));
   await bench.runs("1");

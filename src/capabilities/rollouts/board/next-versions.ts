@@ -5,7 +5,7 @@ import { ImagePrefetch } from "#agent/pod/image-prefetch.ts";
 import type { SliceView } from "#agent/slice/slice-view.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import { findTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import {
   announcedPodPlaceholder,
   announcedVersion,
@@ -28,7 +28,6 @@ export interface LocalTime {
   trustedMs(): number | undefined;
   /** Returns the name of the board's time zone, such as `Europe/Berlin`. */
   zoneName(): string;
-  readonly zones: TimeZones;
 }
 
 /** Maximum time between checks, because the clock or the zone's offset may change. */
@@ -145,14 +144,10 @@ export class NextVersions {
   /** Returns the board's time and the zone for these hours, or an error message if the zone is unknown. */
   #localTimeFor({ timeZone }: RolloutHours): BoardTime | string {
     const localTime = this.#localTime;
-    const name = timeZone ?? localTime.zoneName();
-    try {
-      const zone = localTime.zones(name);
-      zone(0);
-      return { nowMs: localTime.trustedMs(), zone };
-    } catch {
-      return `the time zone ${name} is unknown on this board; update its package tzdata`;
-    }
+    const zone = timeZone ?? localTime.zoneName();
+    if (findTimeZone(zone) === undefined)
+      return `the time zone ${zone} is unknown on this board; set another, or upgrade Bramble`;
+    return { nowMs: localTime.trustedMs(), zone };
   }
 
   #switchReadiness(uid: string, { images: { state }, waits }: Announced): Readiness | undefined {

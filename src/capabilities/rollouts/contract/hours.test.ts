@@ -1,8 +1,7 @@
 import { expect, it } from "vitest";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { isWithinHours, msUntilWindowChange } from "./hours.ts";
 
-const berlin = runtimeTimeZone("Europe/Berlin");
+const berlin = "Europe/Berlin";
 
 // 5 January 2026 is a Monday.
 it.each<[string, string, boolean]>([

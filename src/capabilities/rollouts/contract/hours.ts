@@ -1,6 +1,6 @@
 /** Weekly time windows in which a rollout may download images or replace pods, such as `Mon-Fri 22:00-05:00`. */
 
-import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { zonedTime } from "#api/rules/cron-job/time-zone.ts";
 import { memoize } from "#lib/memoize.ts";
 import { memoizeByText } from "#lib/memoize-by-text.ts";
 
@@ -62,14 +62,14 @@ function parseMinuteOfDay(text: string): number | undefined {
 }
 
 /** Whether one of the windows is open; always true without windows. An invalid window never opens. */
-export function isWithinHours(windows: readonly string[] | undefined, zone: TimeZone, atMs: number): boolean {
+export function isWithinHours(windows: readonly string[] | undefined, zone: string, atMs: number): boolean {
   if (windows === undefined || windows.length === 0) return true;
   const minute = minuteOfWeek(zone, atMs);
   return weeklyIntervals(windows).some(({ start, minutes }) => wrapToWeek(minute - start) < minutes);
 }
 
 /** Time until a window opens or closes, if the zone's offset stays as it is. Infinite without windows. */
-export function msUntilWindowChange(windows: readonly string[] | undefined, zone: TimeZone, atMs: number): number {
+export function msUntilWindowChange(windows: readonly string[] | undefined, zone: string, atMs: number): number {
   const minute = minuteOfWeek(zone, atMs);
   const edges = weeklyIntervals(windows ?? []).flatMap(({ start, minutes }) => [start, start + minutes]);
   return Math.min(...edges.map((edge) => (wrapToWeek(edge - minute - 1) + 1) * minuteMs - (atMs % minuteMs)));
@@ -84,9 +84,9 @@ const weeklyIntervals = memoize((windows: readonly string[]) =>
   }),
 );
 
-function minuteOfWeek(zone: TimeZone, atMs: number): number {
-  // 1 January 1970 was a Thursday.
-  return wrapToWeek(Math.floor((atMs + zone(atMs)) / minuteMs) + 3 * dayMinutes);
+function minuteOfWeek(zone: string, atMs: number): number {
+  const { dayOfWeek, hour, minute } = zonedTime(atMs, zone);
+  return (dayOfWeek - 1) * dayMinutes + hour * 60 + minute;
 }
 
 function wrapToWeek(minute: number): number {

@@ -7,7 +7,6 @@ import { timeZoneAnnotation } from "#api/board-labels.ts";
 import type { Node } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { findCondition } from "#api/meta/condition.ts";
-import type { TimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
 import { isWithinHours, type RolloutHours } from "./hours.ts";
 
@@ -52,7 +51,7 @@ export interface BoardTime {
   /** The current time; undefined while the clock may be wrong. */
   readonly nowMs: number | undefined;
   /** The time zone of the rollout hours, or the board's own zone if they name none. */
-  readonly zone: TimeZone;
+  readonly zone: string;
 }
 
 /** Returns why the time windows forbid downloading images or replacing pods now; undefined if they allow it. */

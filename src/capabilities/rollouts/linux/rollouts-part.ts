@@ -1,7 +1,6 @@
 import type { AgentContext } from "#agent/agent-context.ts";
 import { agentExtensionList } from "#agent/agent-services.ts";
 import { definePart } from "#platform/board/board-part.ts";
-import { boardTimeZones } from "#platform/host/board-time-zones.ts";
 import { ownTimeZone } from "#platform/host/own-time-zone.ts";
 import { rolloutsExtension } from "../board/agent-extension.ts";
 import { restartQuestionService } from "../contract/busy/restart-question.ts";
@@ -14,7 +13,7 @@ export const rolloutsPart = definePart({
     return {
       extension(host) {
         agent.resolve(host.context);
-        const localTime = { trustedMs: () => board.time.certainMs, zoneName: ownTimeZone, zones: boardTimeZones() };
+        const localTime = { trustedMs: () => board.time.certainMs, zoneName: ownTimeZone };
         return rolloutsExtension(host, { localTime, lacksLeader });
       },
       async openRestartQuestion(purpose, round) {

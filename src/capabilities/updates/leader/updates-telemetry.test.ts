@@ -2,7 +2,6 @@
 import { expect, it, onTestFinished } from "vitest";
 import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { formatTime } from "#api/meta/time.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { SharedInformers } from "#client/shared-informers.ts";
 import { controllerReference } from "#controllers/pod-from-template.ts";
@@ -32,7 +31,6 @@ it("gives Home Assistant an update entity, and reports a registry that is away a
       informers,
       boards: { onTelemetry: ignore, onWill: ignore, onArrival: ignore, onPresence: ignore, connected: new Set() },
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
-      timeZones: runtimeTimeZone,
       onFactsChange: () => ignore,
       extensions: [updatesTelemetry],
       facts: () => ({ leadership: { term: 1 }, voters: [] }),

@@ -2,7 +2,6 @@
 
 import type { Node } from "#api/kinds/node.ts";
 import { findCondition } from "#api/meta/condition.ts";
-import type { TimeZones } from "#api/rules/cron-job/time-zone.ts";
 import type { RolloutPolicy } from "#capabilities/rollouts/contract/rollout-policy.ts";
 
 /** A voter of the fleet. A voter-only machine has no Node. */
@@ -22,7 +21,6 @@ export interface FleetState {
   policy(name: string): RolloutPolicy | undefined;
   /** The wall-clock time; undefined while the clock may be wrong. */
   readonly timeMs: number | undefined;
-  readonly zones: TimeZones;
 }
 
 export function nodeReadiness(node: Node | undefined): "ready" | "notReady" | "away" {

@@ -163,7 +163,7 @@ function createRebootHoursCheck({ spec }: Reboot, fleet: FleetState): (board: st
   const { policy: name } = spec;
   const policy = name === undefined ? undefined : fleet.policy(name);
   if (name !== undefined && policy === undefined) return () => missingPolicyText(name);
-  const closedFor = createHoursCheck(policy?.spec.hours, fleet.timeMs, fleet.zones);
+  const closedFor = createHoursCheck(policy?.spec.hours, fleet.timeMs);
   return (board) => closedFor(fleet.nodes.get(board));
 }
 

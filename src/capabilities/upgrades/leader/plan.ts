@@ -143,7 +143,7 @@ function planRolloutPhase(
   if (missingPolicy) return { phase, message: missingPolicyText(missingPolicy) };
   // A rollback ignores the rollout hours.
   const hours = spec.back ? undefined : policy?.hours;
-  const closedFor = (purpose: "fetch" | "switch") => createHoursCheck(hours, fleet.timeMs, fleet.zones, purpose);
+  const closedFor = (purpose: "fetch" | "switch") => createHoursCheck(hours, fleet.timeMs, purpose);
   const closedForFetching = hours?.fetch?.length ? closedFor("fetch") : undefined;
   const turnFacts = { ...facts, spec, boards, open, closedForSwitching: closedFor("switch"), closedForFetching };
   return { phase, stages, ...planTurns(turnFacts, fleet), ...(approval && { approval }) };

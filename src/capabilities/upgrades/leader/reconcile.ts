@@ -59,7 +59,6 @@ export function upgradeController(context: LeaderContext, ports: UpgradePorts): 
       policy: (name: string) => resolvePolicy(name, policies.cache.get(name)),
       voters: ports.voters(),
       timeMs: context.timeMs(),
-      zones: context.timeZones,
     };
     const plan = planRestarts(before, fleet, stopwatches, clock.monotonicMs());
     for (const [at, upgrade] of before.upgrades.entries())

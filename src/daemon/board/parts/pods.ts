@@ -45,7 +45,6 @@ import { serveLocalCommands } from "#platform/host/local-commands.ts";
 import { readBoardCapacity } from "#platform/host/measurements/board-capacity.ts";
 import { boardGauge } from "#platform/host/measurements/board-gauge.ts";
 import { boardMeter } from "#platform/host/measurements/board-meter.ts";
-import { boardMetrics } from "#platform/host/measurements/board-metrics.ts";
 import { connectionGauge } from "#platform/host/measurements/connection-gauge.ts";
 import { containerGauge, usageGauge } from "#platform/host/measurements/container-gauge.ts";
 import { readDiskSpace } from "#platform/host/measurements/disk-space.ts";
@@ -96,12 +95,14 @@ async function startPods(context: Context) {
   const { board, services, health, isConnected, clock, log } = context;
   const dataDir = board.directory.path;
   const gauge = boardGauge(dataDir);
-  const metrics = boardMetrics(gauge, {
+  const figures = {
     pods: () => countPods(context),
     isConnected: () => isConnected.value,
     health,
     sources: services.metricSources,
-  });
+  };
+  const metrics = async () =>
+    (await import("#platform/host/measurements/board-metrics.ts")).renderBoardMetrics(gauge, figures);
   removeInterruptedClones().catch((thrown: unknown) =>
     log.warn("cannot remove interrupted Git clones from /var/tmp", { error: messageOf(thrown) }),
   );

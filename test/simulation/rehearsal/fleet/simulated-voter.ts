@@ -2,7 +2,6 @@
 
 import type { UUID } from "node:crypto";
 import type { ApiTransport } from "#api/exchange.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { defaultServiceRange } from "#api/services/service-range.ts";
 import { createApiServer } from "#apiserver/api-server.ts";
 import { type EventLimits, EventStore } from "#apiserver/events/event-store.ts";
@@ -68,7 +67,6 @@ const leaderFacts = {
   keptPorts: [],
   caPem: "the CA of a rehearsal\n",
   apiServers: { current: () => ({ addresses: [], port: 6443 }), onChange: () => {} },
-  timeZones: runtimeTimeZone,
 };
 
 /** What a voter has in its memory, from its start to its loss. */
@@ -219,7 +217,6 @@ export class SimulatedVoter {
         fleet: "home",
         version: "test",
         self,
-        timeZones: runtimeTimeZone,
         extensions: telemetryExtensions,
         facts: () => ({ leadership: { term: 1 }, voters: [] }),
         onFactsChange: () => () => {},

@@ -5,7 +5,6 @@ import { syncBuiltinESMExports } from "node:module";
 import type { RuntimeContainerSpec } from "#agent/ports/runtime.ts";
 import type { ApiRequest } from "#api/exchange.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import type { SimulatedRuntimeOptions } from "#capabilities/demo/board/simulated-runtime.ts";
 import { cronJobController } from "#controllers/cron-job/reconcile.ts";
 import { jobController } from "#controllers/job/reconcile.ts";
@@ -76,7 +75,7 @@ export class YearFleet implements Disposable {
       { clock, random, log },
       {
         controllers: (context) => [
-          cronJobController(context, () => this.#voterClock.scheduleMs, runtimeTimeZone),
+          cronJobController(context, () => this.#voterClock.scheduleMs),
           jobController(context),
           jobOrphansController(context),
           ttlAfterFinishedController(context),

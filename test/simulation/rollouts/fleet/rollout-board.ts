@@ -9,7 +9,6 @@ import { SimulatedDevices } from "#test/support/capabilities/devices/board/simul
 import { Boot, type Machine } from "../../rehearsal/fleet/boot.ts";
 import { Cable, type Socket } from "../../rehearsal/fleet/cable.ts";
 import type { Timeline } from "../../rehearsal/fleet/timeline.ts";
-import { zones } from "../hours.ts";
 import { labelsOf } from "../manifests.ts";
 import type { BoardPlan, Mishap, Story } from "../story.ts";
 import { type EngineEvents, ReleaseEngine } from "./release-engine.ts";
@@ -140,7 +139,6 @@ export class RolloutBoard implements Machine {
       localTime: {
         trustedMs: () => (this.#mishaps.includes("uncertain clock") ? undefined : epochMs(boot.clock.now())),
         zoneName: () => plan.zone,
-        zones,
       },
       random,
       log: log.with({ board: name }),

@@ -23,7 +23,7 @@ import { schedulerController } from "#scheduler/scheduler.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { newUid, type SimulatedLeader, SimulatedVoter } from "../../rehearsal/fleet/simulated-voter.ts";
 import { Timeline } from "../../rehearsal/fleet/timeline.ts";
-import { beginningMs, zones } from "../hours.ts";
+import { beginningMs } from "../hours.ts";
 import type { BoardPlan, Story } from "../story.ts";
 import { type BoardEvents, type FleetContext, RolloutBoard } from "./rollout-board.ts";
 
@@ -143,7 +143,7 @@ export class RolloutFleet implements Disposable {
 
 /** The controllers that a DaemonSet depends on. The others would only cost time. */
 function lead(given: SimulatedLeader): readonly Controller[] {
-  const leader = { ...given, timeZones: zones };
+  const leader = given;
   const extensions = [rolloutsLeader(leader, createTheftFinder(leader.informers)), devicesLeader(leader)];
   const hooks = mergeHooks(extensions);
   const scheduler = schedulerController(leader, extensions);

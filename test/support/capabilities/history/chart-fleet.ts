@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { nodeResource } from "#api/kinds/node.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import type { Excerpt } from "#capabilities/history/leader/charts/excerpt.ts";
 import { FleetCharts } from "#capabilities/history/leader/charts/fleet-charts.ts";
 import { DiskChartsFile } from "#capabilities/history/linux/charts-file.ts";
@@ -111,7 +110,6 @@ export class ChartFleet {
           connected: new Set(boards),
         },
         voters,
-        timeZones: runtimeTimeZone,
         extensions: [charts.extension],
         facts: () => ({ leadership: { term: 1 }, voters: [] }),
         onFactsChange: () => () => {},

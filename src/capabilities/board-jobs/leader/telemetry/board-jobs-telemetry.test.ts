@@ -1,7 +1,6 @@
 /** The topic and the problems of BoardJobs, from an API server in this process. */
 import { expect, it, onTestFinished } from "vitest";
 import { formatTime } from "#api/meta/time.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { SharedInformers } from "#client/shared-informers.ts";
 import { silentLogger } from "#lib/logger.ts";
@@ -47,7 +46,6 @@ it("publishes a bounded table without logs, and one problem for all boards that 
       informers,
       boards: { onTelemetry: ignore, onWill: ignore, onArrival: ignore, onPresence: ignore, connected: new Set() },
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
-      timeZones: runtimeTimeZone,
       onFactsChange: () => ignore,
       extensions: [boardJobsTelemetry(reports)],
       facts: () => ({ leadership: { term: 1 }, voters: [] }),

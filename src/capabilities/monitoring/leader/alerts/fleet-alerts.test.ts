@@ -9,7 +9,6 @@ import { nodeResource } from "#api/kinds/node.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { formatTime } from "#api/meta/time.ts";
 import { parseOrRefuse } from "#api/parse-object.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { rolloutStateResource } from "#capabilities/rollouts/contract/rollout-state.ts";
 import { rolloutStateName } from "#capabilities/rollouts/contract/rollout-state-name.ts";
 import { ApiClient } from "#client/api-client.ts";
@@ -68,7 +67,6 @@ async function openFleet(spec: object, boardStreams: BoardStreams) {
       informers,
       boards: { onTelemetry: ignore, onWill: ignore, onArrival: ignore, onPresence: ignore, connected: new Set() },
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
-      timeZones: runtimeTimeZone,
       onFactsChange: () => ignore,
       extensions: telemetryExtensions,
       facts: () => ({ leadership: { term: 1 }, voters: [{ node: "b1", address: "", role: "voter" }] }),

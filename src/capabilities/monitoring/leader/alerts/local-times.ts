@@ -2,12 +2,11 @@
 
 import { timeZoneAnnotation } from "#api/board-labels.ts";
 import type { Node } from "#api/kinds/node.ts";
-import { isTimeZone, type TimeZone } from "#api/rules/cron-job/time-zone.ts";
+import { isTimeZone, zonedTime } from "#api/rules/cron-job/time-zone.ts";
 
 export interface LocalClock {
   /** A name such as `Europe/Berlin`. */
   readonly zoneName: string;
-  readonly zone: TimeZone;
   readonly nowMs: number;
 }
 
@@ -24,13 +23,11 @@ export function chooseTimeZone(wanted: string | undefined, nodes: readonly Node[
 }
 
 /** Formats a time as `14:02`, or as `30 Dec 14:02` if it is not today. */
-export function formatClockTime(time: string, { zone, nowMs }: LocalClock): string {
-  const atMs = Date.parse(time);
-  const local = new Date(atMs + zone(atMs));
-  const text = local.toISOString();
-  const today = new Date(nowMs + zone(nowMs)).toISOString().slice(0, 10);
-  const clock = text.slice(11, 16);
-  return text.startsWith(today) ? clock : `${local.getUTCDate()} ${months[local.getUTCMonth()]} ${clock}`;
+export function formatClockTime(time: string, { zoneName, nowMs }: LocalClock): string {
+  const local = zonedTime(Date.parse(time), zoneName);
+  const clock = local.toPlainTime().toString({ smallestUnit: "minute" });
+  const isToday = local.toPlainDate().equals(zonedTime(nowMs, zoneName).toPlainDate());
+  return isToday ? clock : `${local.day} ${months[local.month - 1]} ${clock}`;
 }
 
 /** Formats `America/New_York` as `New York time`. A zone without a city, such as `UTC`, keeps its name. */

@@ -134,7 +134,7 @@ class AlertSender {
   }
 
   async #deliver(receiver: AlertReceiver, batch: Batch): Promise<Outcome> {
-    const { clock, fleet, ownApi, timeZones } = this.#context;
+    const { clock, fleet, ownApi } = this.#context;
     // The Secret may have changed since the action began, and a pause belongs to the destination that asks for it.
     this.#resetBackoffOnChange(receiver);
     const zoneName = chooseTimeZone(receiver.spec.timeZone, this.#view?.nodes ?? []);
@@ -142,7 +142,6 @@ class AlertSender {
       fleet,
       dashboardUrl: receiver.spec.dashboardUrl ?? findDashboardUrl(ownApi, this.#view),
       zoneName,
-      zone: timeZones(zoneName),
       nowMs: epochMs(clock.now()),
     };
     const outcome = await deliverBatch(this.#context, receiver, batch, setting, this.#job.signal);

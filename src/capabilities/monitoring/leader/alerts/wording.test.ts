@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { parseRoute } from "#dashboard/routes.ts";
 import type { Attention } from "#protocol/telemetry/news.ts";
 import { findProblemPage } from "#telemetry/attention/problem-page.ts";
@@ -14,7 +13,6 @@ const setting = {
   fleet: "home",
   dashboardUrl: "/",
   zoneName: "America/New_York",
-  zone: runtimeTimeZone("America/New_York"),
   nowMs: Date.parse("2026-12-31T02:00:00Z"),
 };
 const usual = { id: "1", severity: "warning", startsAt: "2026-12-30T19:02:00Z" } as const;

@@ -2,7 +2,7 @@
 
 import { timeZoneAnnotation } from "#api/board-labels.ts";
 import type { Node } from "#api/kinds/node.ts";
-import { knownZoneOrUtc, type TimeZones } from "#api/rules/cron-job/time-zone.ts";
+import { findTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import type { RolloutHours } from "../hours.ts";
 import { checkTimeWindow } from "../next-version.ts";
 
@@ -13,16 +13,16 @@ export type ClosedFor = (node: Node | undefined) => string | undefined;
 export function createHoursCheck(
   hours: RolloutHours | undefined,
   nowMs: number | undefined,
-  zones: TimeZones,
   purpose: "fetch" | "switch" = "switch",
 ): ClosedFor {
   if (!hours?.[purpose]?.length) return () => undefined;
   const byZone = new Map<string, string | undefined>();
   return (node) => {
     const name = hours.timeZone ?? node?.metadata.annotations?.[timeZoneAnnotation] ?? "UTC";
-    if (!byZone.has(name))
-      byZone.set(name, checkTimeWindow(purpose, hours, { nowMs, zone: zones(knownZoneOrUtc(name)) })?.message);
-    return byZone.get(name);
+    return byZone.getOrInsertComputed(
+      name,
+      () => checkTimeWindow(purpose, hours, { nowMs, zone: findTimeZone(name) ?? "UTC" })?.message,
+    );
   };
 }
 

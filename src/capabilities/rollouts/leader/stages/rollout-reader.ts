@@ -57,7 +57,7 @@ export class RolloutReader {
   }
 
   hoursCheckFor({ hours }: RolloutSettings): ClosedFor {
-    return createHoursCheck(hours, this.#context.timeMs(), this.#context.timeZones);
+    return createHoursCheck(hours, this.#context.timeMs());
   }
 
   /** Returns the time until the rollout's time windows must be checked again; undefined if there are none. */

@@ -6,7 +6,6 @@ import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { formatTime } from "#api/meta/time.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
 import { backupScheduleResource } from "#capabilities/backups/contract/backup-schedule.ts";
 import { ApiClient } from "#client/api-client.ts";
@@ -50,7 +49,6 @@ async function openFleet() {
       informers,
       boards: { onTelemetry: ignore, onWill: ignore, onArrival: ignore, onPresence: ignore, connected: new Set() },
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
-      timeZones: runtimeTimeZone,
       onFactsChange: () => ignore,
       extensions: telemetryExtensions,
       facts: () => ({ leadership: { term: 1 }, voters: [{ node: "b1", address: "", role: "voter" }] }),

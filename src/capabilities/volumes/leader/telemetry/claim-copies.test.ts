@@ -1,6 +1,5 @@
 /** The copies of a claim in its topic, in `attention` and in the overview, from an API server in this process. */
 import { afterEach, expect, it } from "vitest";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { SharedInformers } from "#client/shared-informers.ts";
 import { silentLogger } from "#lib/logger.ts";
@@ -55,7 +54,6 @@ it("a copy's age comes from its keeper, whatever the clocks show, and a stale co
       informers,
       boards: { onTelemetry, onWill: ignore, onArrival: ignore, onPresence: ignore, connected: new Set() },
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
-      timeZones: runtimeTimeZone,
       onFactsChange: () => ignore,
       extensions: [volumesTelemetry],
       facts: () => ({ leadership: { term: 1 }, voters: [] }),

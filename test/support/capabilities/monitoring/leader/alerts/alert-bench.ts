@@ -9,7 +9,6 @@ import { secretResource } from "#api/kinds/secret.ts";
 import { serviceResource } from "#api/kinds/service.ts";
 import { formatTime } from "#api/meta/time.ts";
 import { parseOrRefuse } from "#api/parse-object.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { alertReceiverResource } from "#capabilities/monitoring/contract/alert-receiver.ts";
 import { telemetryExportResource } from "#capabilities/monitoring/contract/telemetry-export.ts";
 import { serveDestinations } from "#capabilities/monitoring/leader/destinations/serve-destinations.ts";
@@ -115,7 +114,6 @@ export async function openAlertBench(spec: object = {}) {
     const options = {
       ...environment,
       fleet: "home",
-      timeZones: runtimeTimeZone,
       boardStreams: { open: () => Promise.reject(new Error("no board is connected")) },
       ownApi: { address: "192.168.1.11", port: 6443, serverNames: [] },
       client,

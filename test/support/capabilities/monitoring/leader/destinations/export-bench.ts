@@ -4,7 +4,6 @@ import { Command } from "commander";
 import { onTestFinished } from "vitest";
 import { secretResource } from "#api/kinds/secret.ts";
 import { serviceResource } from "#api/kinds/service.ts";
-import { runtimeTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import { addPublishCommands } from "#capabilities/monitoring/cli/publish-commands.ts";
 import { alertReceiverResource } from "#capabilities/monitoring/contract/alert-receiver.ts";
 import { telemetryExportResource } from "#capabilities/monitoring/contract/telemetry-export.ts";
@@ -42,7 +41,6 @@ export async function openExportBench(topics: readonly string[], deviceTopic: st
     const options = {
       ...environment,
       fleet: "home",
-      timeZones: runtimeTimeZone,
       boardStreams: { open: () => Promise.reject(new Error("no board is connected")) },
       ownApi: { address: "127.0.0.1", port: 6443, serverNames: [] },
       client,
