@@ -111,11 +111,7 @@ export class IndexedCache<T extends ApiObject> implements ObjectCache<T> {
 
 function addToIndex<T>(index: Map<string, Bucket<T>>, values: readonly string[], key: string, object: T): void {
   for (const value of values) {
-    let bucket = index.get(value);
-    if (bucket === undefined) {
-      bucket = { objects: new Map<string, T>(), list: undefined };
-      index.set(value, bucket);
-    }
+    const bucket = index.getOrInsertComputed(value, () => ({ objects: new Map<string, T>(), list: undefined }));
     bucket.objects.set(key, object);
     bucket.list = undefined;
   }

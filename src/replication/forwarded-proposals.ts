@@ -37,8 +37,7 @@ export class ForwardedProposals {
 
   admit(origin: string, incarnation: string, counter: number): void {
     const key = keyOf(origin, incarnation);
-    const window = this.#windows.get(key) ?? { floor: 0, seen: new Set() };
-    this.#windows.set(key, window);
+    const window = this.#windows.getOrInsertComputed(key, () => ({ floor: 0, seen: new Set() }));
     window.seen.add(counter);
     if (window.seen.size <= windowSize) return;
     // Drop the older half. A set iterates in insertion order, which is nearly the order of the counters.

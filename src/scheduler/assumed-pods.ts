@@ -17,10 +17,9 @@ export class AssumedPods {
 
   add(pod: Pod, nodeName: string): void {
     const { uid = "" } = pod.metadata;
-    const board = this.#boards.get(nodeName) ?? { assumed: new Map(), joined: undefined };
+    const board = this.#boards.getOrInsertComputed(nodeName, () => ({ assumed: new Map(), joined: undefined }));
     board.assumed.set(uid, { ...pod, spec: { ...pod.spec, nodeName } });
     board.joined = undefined;
-    this.#boards.set(nodeName, board);
     this.#boardNames.set(uid, nodeName);
   }
 

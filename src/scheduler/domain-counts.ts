@@ -16,8 +16,7 @@ export class DomainCounts {
   add({ metadata }: Node, topologyKey: string, amount: number): void {
     const place = ownValue(metadata.labels, topologyKey);
     if (place === undefined) return;
-    const counts = this.#byKey.get(topologyKey) ?? new Map<string, number>();
-    this.#byKey.set(topologyKey, counts);
+    const counts = this.#byKey.getOrInsertComputed(topologyKey, () => new Map());
     counts.set(place, (counts.get(place) ?? 0) + amount);
   }
 

@@ -53,8 +53,7 @@ export async function keepFile(source: string, target: string): Promise<number> 
 /** Lists the saved logs of one namespace, or of all. The files of one container run are listed oldest first. */
 export async function listKeptFiles(root: string, namespace = ""): Promise<KeptFile[]> {
   if (!/^[a-z0-9-]*$/.test(namespace)) return [];
-  const paths: string[] = [];
-  for await (const path of walkFiles(join(root, namespace))) paths.push(path);
+  const paths = await Array.fromAsync(walkFiles(join(root, namespace)));
   return paths.sort().flatMap((path) => parsePath(root, path) ?? []);
 }
 

@@ -7,15 +7,11 @@ const lineFeed = 10;
 
 /** Cuts an incomplete last entry off the log of an ended container. Writes nothing if the log is intact. */
 export async function truncatePartialEntry(path: string): Promise<void> {
-  const file = await open(path).catch(ignoreMissing);
+  await using file = await open(path).catch(ignoreMissing);
   if (file === undefined) return;
-  try {
-    const { size } = await file.stat();
-    const wholeBytes = await endOfLastLine(file, size);
-    if (wholeBytes < size) await truncate(path, wholeBytes);
-  } finally {
-    await file.close();
-  }
+  const { size } = await file.stat();
+  const wholeBytes = await endOfLastLine(file, size);
+  if (wholeBytes < size) await truncate(path, wholeBytes);
 }
 
 async function endOfLastLine(file: FileHandle, size: number): Promise<number> {

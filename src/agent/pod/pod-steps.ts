@@ -335,12 +335,8 @@ export async function removeFiles(uid: string, context: AgentContext): Promise<v
  */
 async function writeIfChanged(path: string, text: string): Promise<void> {
   if ((await readFile(path, "utf8").catch(() => undefined)) === text) return;
-  const file = await open(path, constants.O_RDWR | constants.O_CREAT);
-  try {
-    await file.chmod(0o644);
-    const { bytesWritten } = await file.write(text, 0);
-    await file.truncate(bytesWritten);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, constants.O_RDWR | constants.O_CREAT);
+  await file.chmod(0o644);
+  const { bytesWritten } = await file.write(text, 0);
+  await file.truncate(bytesWritten);
 }

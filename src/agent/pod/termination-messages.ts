@@ -104,14 +104,10 @@ async function readLogEnd(runtime: Runtime, id: string, tailLines: number, bytes
 
 /** Reads the last `bytesMax` bytes of a file. Returns an empty string if the file does not exist. */
 async function readFileEnd(path: string, bytesMax: number): Promise<string> {
-  const file = await open(path, "r").catch(ignoreMissing);
+  await using file = await open(path, "r").catch(ignoreMissing);
   if (file === undefined) return "";
-  try {
-    const { size } = await file.stat();
-    const buffer = Buffer.alloc(Math.min(size, bytesMax));
-    const { bytesRead } = await file.read(buffer, 0, buffer.length, size - buffer.length);
-    return buffer.toString("utf8", 0, bytesRead);
-  } finally {
-    await file.close();
-  }
+  const { size } = await file.stat();
+  const buffer = Buffer.alloc(Math.min(size, bytesMax));
+  const { bytesRead } = await file.read(buffer, 0, buffer.length, size - buffer.length);
+  return buffer.toString("utf8", 0, bytesRead);
 }

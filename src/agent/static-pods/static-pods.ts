@@ -97,8 +97,7 @@ export class StaticPods {
       this.#unreadable.delete(source.place);
     } catch (thrown) {
       // Keeps the first error: a network outage causes several different ones, and each would be written to disk.
-      const reason = this.#unreadable.get(source.place) ?? messageOf(thrown);
-      this.#unreadable.set(source.place, reason);
+      const reason = this.#unreadable.getOrInsertComputed(source.place, () => messageOf(thrown));
       this.#refused.set(source.place, new Map([[source.place, reason]]));
     }
     if (signal.aborted) return false;

@@ -44,12 +44,8 @@ export async function makeDirectory(path: string, mode: number): Promise<boolean
 
 /** Creates an empty file unless there is one. */
 export async function makeFile(path: string, mode: number): Promise<void> {
-  const file = await open(path, "a", mode);
-  try {
-    if ((await file.stat()).size === 0) await file.chmod(mode);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, "a", mode);
+  if ((await file.stat()).size === 0) await file.chmod(mode);
 }
 
 /** The sibling path of `directory` whose name has `prefix` added. It is on the same file system. */

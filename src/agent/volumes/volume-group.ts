@@ -67,15 +67,11 @@ class Giving {
 
   /** Sets the group of all files in a volume. With `skipIfRootDone`, does nothing if the root directory has the group. */
   async setVolumeGroup(path: string, skipIfRootDone: boolean): Promise<void> {
-    const root = await open(path, pathOnly | constants.O_DIRECTORY);
-    try {
-      if (skipIfRootDone && this.#hasGroup(await root.stat())) return;
-      await this.#setGroupRecursively(root, 1);
-      // The root directory last, so that an interrupted run is repeated.
-      await this.#setGroup(root);
-    } finally {
-      await root.close();
-    }
+    await using root = await open(path, pathOnly | constants.O_DIRECTORY);
+    if (skipIfRootDone && this.#hasGroup(await root.stat())) return;
+    await this.#setGroupRecursively(root, 1);
+    // The root directory last, so that an interrupted run is repeated.
+    await this.#setGroup(root);
   }
 
   /**

@@ -18,15 +18,12 @@ const known = new Map<string, Environment>();
 export type Variables = Readonly<Record<string, "dyn" | "optional<dyn>">>;
 
 export function environmentWith(variables: Variables): Environment {
-  const key = JSON.stringify(variables);
-  let found = known.get(key);
-  if (found === undefined) {
+  return known.getOrInsertComputed(JSON.stringify(variables), () => {
     base ??= createBaseEnvironment();
-    found = base.clone();
-    for (const [name, type] of Object.entries(variables)) found.registerVariable(name, type);
-    known.set(key, found);
-  }
-  return found;
+    const environment = base.clone();
+    for (const [name, type] of Object.entries(variables)) environment.registerVariable(name, type);
+    return environment;
+  });
 }
 
 function createBaseEnvironment(): Environment {

@@ -46,11 +46,7 @@ export function fieldTypeOf(schema: z.core.$ZodType): FieldType {
 
 function typeOf(schema: Unwrapped | undefined): FieldType {
   if (schema === undefined) return unknownType;
-  const known = types.get(schema.def);
-  if (known !== undefined) return known;
-  const made = makeType(schema);
-  types.set(schema.def, made);
-  return made;
+  return types.getOrInsertComputed(schema.def, () => makeType(schema));
 }
 
 function makeType(schema: Unwrapped): FieldType {
@@ -76,11 +72,7 @@ function makeType(schema: Unwrapped): FieldType {
 function structType(schema: Unwrapped): FieldType {
   const fields = new Map<string, FieldType>();
   const field = (name: string) => {
-    const known = fields.get(name);
-    if (known !== undefined) return known;
-    const made = typeOf(fieldSchema(schema, name));
-    fields.set(name, made);
-    return made;
+    return fields.getOrInsertComputed(name, () => typeOf(fieldSchema(schema, name)));
   };
   let present: ReadonlySet<string> | undefined;
   const isAlwaysPresent = (name: string) => {

@@ -59,11 +59,7 @@ function decodeFields(plan: Plan, found: Found, message: Uint8Array, reading: Re
 }
 
 function getFieldDecoders(schema: Unwrapped): Plan {
-  const known = plans.get(schema.def);
-  if (known !== undefined) return known;
-  const plan = new Map(buildFieldDecoders(schema, schema.meta.definition ?? ""));
-  plans.set(schema.def, plan);
-  return plan;
+  return plans.getOrInsertComputed(schema.def, () => new Map(buildFieldDecoders(schema, schema.meta.definition ?? "")));
 }
 
 /** Returns a decoder for each field number of `definition`: the schema's own message, or an inlined one. */

@@ -32,11 +32,7 @@ export class AuditLog {
 
   /** Returns the request's audit trail, creating it on first use. */
   trailOf(request: IncomingMessage): AuditTrail {
-    const known = this.#trails.get(request);
-    if (known !== undefined) return known;
-    const trail = new AuditTrail(request, this.#options, this.#clock);
-    this.#trails.set(request, trail);
-    return trail;
+    return this.#trails.getOrInsertComputed(request, () => new AuditTrail(request, this.#options, this.#clock));
   }
 }
 

@@ -198,8 +198,7 @@ function divertHandshakes(server: TlsServer, choice: TlsByAddress, log: Logger):
       for (const listener of usual) listener.call(server, socket);
       return;
     }
-    const opening = diverted.get(localAddress) ?? open(localAddress);
-    diverted.set(localAddress, opening);
+    const opening = diverted.getOrInsertComputed(localAddress, () => open(localAddress));
     socket.on("error", () => socket.destroy());
     opening.then(
       (other) => socket.destroyed || other.emit("connection", socket),

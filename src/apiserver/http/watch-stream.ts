@@ -30,9 +30,8 @@ export class EventLines {
   }
 
   #cacheLine(object: unknown, type: ApiWatchEvent["type"], line: EventLine): void {
-    const lines = this.#kept.get(object) ?? new Map<ApiWatchEvent["type"], EventLine>();
+    const lines = this.#kept.getOrInsertComputed(object, () => new Map());
     lines.set(type, line);
-    this.#kept.set(object, lines);
     this.#keptBytes += line.chunk.length;
     for (const [oldest, itsLines] of this.#kept) {
       if (this.#keptBytes <= keptBytesMax) return;

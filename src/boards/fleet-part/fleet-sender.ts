@@ -152,8 +152,7 @@ export class FleetSender {
         continue;
       }
       const id = [sent.sequence, sent.checkedSequence, sent.view.id, view.id].join("\n");
-      const encoded = encodings.get(id) ?? this.#messagesSince(sent, view).map(encodeJson);
-      encodings.set(id, encoded);
+      const encoded = encodings.getOrInsertComputed(id, () => this.#messagesSince(sent, view).map(encodeJson));
       follower.sent = { ...this.#presentState(view), ...(encoded.length === 0 && { sequence: sent.sequence }) };
       for (const payload of encoded) links.send(board, "fleet", payload);
     }

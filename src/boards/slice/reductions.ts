@@ -151,9 +151,5 @@ function withResourceVersion(object: ApiObject, resourceVersion: string): SliceO
 const made = new WeakMap<ApiObject, SliceObject>();
 
 function reduceOnce(object: ApiObject, make: () => SliceObject): SliceObject {
-  const known = made.get(object);
-  if (known !== undefined) return known;
-  const reduced = make();
-  made.set(object, reduced);
-  return reduced;
+  return made.getOrInsertComputed(object, make);
 }

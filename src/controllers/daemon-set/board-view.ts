@@ -169,14 +169,12 @@ export function createTargetSelector(
   };
   const findPinned = (version: string): Target => {
     const isCurrent = version === hash;
-    const target = pinned.get(version) ?? {
+    return pinned.getOrInsertComputed(version, () => ({
       hash: version,
       set: findTarget(version)?.set ?? set,
       isCurrent,
       isPinned: true,
-    };
-    pinned.set(version, target);
-    return target;
+    }));
   };
   return (node, pods) => {
     const pin = gate?.pinnedVersionOf?.(node);

@@ -40,9 +40,8 @@ export function planEndpointSlices(
     if (address === undefined) continue;
     const ports = slicePorts(service, pod);
     const key = JSON.stringify(ports);
-    const group = groups.get(key) ?? { addressType: "IPv4", ports, endpoints: [] };
+    const group = groups.getOrInsertComputed(key, () => ({ addressType: "IPv4", ports, endpoints: [] }));
     group.endpoints.push(buildEndpoint(service, pod, address, zoneOf));
-    groups.set(key, group);
   }
   // A slice without endpoints shows that the Service was processed and has none.
   const none: SliceContent = { addressType: "IPv4", ports: [], endpoints: [] };

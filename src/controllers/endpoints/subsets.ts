@@ -28,9 +28,8 @@ export function buildSubsets(service: Service, pods: readonly Pod[]): readonly E
     if (pod.metadata.deletionTimestamp !== undefined && publishNotReadyAddresses !== true) continue;
     for (const port of ports.length === 0 ? [undefined] : resolvePodPorts(service, pod)) {
       const key = JSON.stringify(port) ?? "";
-      const known = users.get(key) ?? { port, pods: [] };
+      const known = users.getOrInsertComputed(key, () => ({ port, pods: [] }));
       known.pods.push(pod);
-      users.set(key, known);
     }
   }
   const subsets = Map.groupBy(users.values(), (each) => each.pods.map(({ metadata }) => metadata.uid).join());

@@ -132,20 +132,16 @@ function countObjects(state: Uint8Array): Record<string, number> {
 /** Writes a file that only its owner can read, because a snapshot contains Secrets and the CA's key. */
 async function writePrivateFile(path: string, chunks: AsyncIterable<Uint8Array>, progress: (bytes: number) => void) {
   await rm(path, { force: true });
-  const file = await open(path, "wx", 0o600);
-  try {
-    let bytes = 0;
-    let told = 0;
-    for await (const chunk of chunks) {
-      await file.write(chunk);
-      bytes += chunk.byteLength;
-      if (bytes - told < progressBytes) continue;
-      progress(bytes);
-      told = bytes;
-    }
+  await using file = await open(path, "wx", 0o600);
+  let bytes = 0;
+  let told = 0;
+  for await (const chunk of chunks) {
+    await file.write(chunk);
+    bytes += chunk.byteLength;
+    if (bytes - told < progressBytes) continue;
     progress(bytes);
-    await file.sync();
-  } finally {
-    await file.close();
+    told = bytes;
   }
+  progress(bytes);
+  await file.sync();
 }

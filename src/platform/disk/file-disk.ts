@@ -49,16 +49,12 @@ export class FileDisk implements Disk {
   }
 
   async #writeZeros(name: string, byteCount: number): Promise<void> {
-    const handle = await open(this.#path(name), "wx", 0o600);
-    try {
-      const zeros = new Uint8Array(Math.min(fillBytes, byteCount));
-      for (let at = 0; at < byteCount; at += zeros.byteLength) {
-        await writeWhole(handle, at, zeros.subarray(0, byteCount - at));
-      }
-      await handle.sync();
-    } finally {
-      await handle.close();
+    await using handle = await open(this.#path(name), "wx", 0o600);
+    const zeros = new Uint8Array(Math.min(fillBytes, byteCount));
+    for (let at = 0; at < byteCount; at += zeros.byteLength) {
+      await writeWhole(handle, at, zeros.subarray(0, byteCount - at));
     }
+    await handle.sync();
   }
 
   async open(name: string): Promise<DiskFile> {

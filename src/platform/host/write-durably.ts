@@ -30,10 +30,6 @@ export async function writeWhole(path: string, text: string | Uint8Array, mode =
 export async function syncDirectory(path: string): Promise<void> {
   // Windows refuses to flush a directory.
   if (process.platform === "win32") return;
-  const directory = await open(path, "r");
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
+  await using directory = await open(path, "r");
+  await directory.sync();
 }

@@ -1,7 +1,7 @@
 /** Implements `Runtime` for Podman. It reuses the Docker runtime except where Podman behaves differently. */
 
 import { existsSync, readFileSync } from "node:fs";
-import { mkdtemp, readlink, rm, stat, symlink, writeFile } from "node:fs/promises";
+import { mkdtempDisposable, readlink, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { hostname, tmpdir, uptime } from "node:os";
 import { dirname, join } from "node:path";
 import type Dockerode from "dockerode";
@@ -415,13 +415,9 @@ function readNote(path: string): string {
 /** Runs `work` with the seccomp profile in a temporary file, which Podman reads while it creates the container. */
 async function withSeccompFile<T>(profile: string | undefined, work: (file?: string) => Promise<T>): Promise<T> {
   if (profile === undefined || profile === "unconfined") return work();
-  const directory = await mkdtemp(join(tmpdir(), "bramble-seccomp-"));
-  try {
-    await writeFile(join(directory, "profile.json"), profile);
-    return await work(join(directory, "profile.json"));
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  await using directory = await mkdtempDisposable(join(tmpdir(), "bramble-seccomp-"));
+  await writeFile(join(directory.path, "profile.json"), profile);
+  return await work(join(directory.path, "profile.json"));
 }
 
 async function measureDiskUse({ layer, logFile }: PodmanContainer): Promise<DiskUse> {

@@ -140,8 +140,7 @@ class LogMerge {
       this.#tell(log.source.board, false);
     }
     for (const [key, source] of listed) {
-      const log = this.#logs.get(key) ?? this.#createLog(source, how.isNew);
-      this.#logs.set(key, log);
+      const log = this.#logs.getOrInsertComputed(key, () => this.#createLog(source, how.isNew));
       log.source = source;
       if (log.work !== undefined || log.reader.isAtLimit || log.reader.hasRead(source)) continue;
       log.work = this.#read(log, how.mayStay).finally(() => {

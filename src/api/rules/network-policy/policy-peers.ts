@@ -50,8 +50,7 @@ export function collectAllPeers(policies: Iterable<NetworkPolicy>): NamedPeers {
   const groups = new Map<string, PeerGroup>();
   const ports = new Map<string, { readonly name: string; readonly protocol: Protocol }>();
   for (const policy of policies) {
-    const named = known.get(policy) ?? collectPolicyPeers(policy);
-    known.set(policy, named);
+    const named = known.getOrInsertComputed(policy, () => collectPolicyPeers(policy));
     for (const [id, group] of named.groups) groups.set(id, group);
     for (const [id, port] of named.ports) ports.set(id, port);
   }

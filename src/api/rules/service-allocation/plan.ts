@@ -105,8 +105,7 @@ function allocateNodePorts(planning: Planning, spec: ServiceSpec): ServiceSpec {
   if (!allocatesNodePorts(spec)) return spec;
   const opened = ports.map((port): ServicePort => {
     if ((port.nodePort ?? 0) !== 0) return port;
-    const nodePort = known.get(port.port) ?? chooseNodePort(planning, "a nodePort");
-    known.set(port.port, nodePort);
+    const nodePort = known.getOrInsertComputed(port.port, () => chooseNodePort(planning, "a nodePort"));
     return { ...port, nodePort };
   });
   return { ...spec, ports: opened };

@@ -32,11 +32,7 @@ export async function askWebhook(
     throw ApiError.badRequest(`admission webhook "${webhook.name}" does not support dry run`);
   const body = JSON.stringify(await buildReviewRequest(request, resource, form));
   const key = `${configuration}/${webhook.name} ${body}`;
-  const known = request.answers.get(key);
-  if (known !== undefined) return known;
-  const answer = sendReview(calls, webhook, body, request.signal);
-  request.answers.set(key, answer);
-  return answer;
+  return request.answers.getOrInsertComputed(key, () => sendReview(calls, webhook, body, request.signal));
 }
 
 /** Builds the AdmissionRequest that webhooks receive and CEL expressions read. */

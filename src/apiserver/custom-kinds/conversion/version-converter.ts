@@ -41,8 +41,7 @@ export class VersionConverter {
    * webhook. Throws `ApiError`.
    */
   async convert(to: AnyResource, values: readonly string[], stepAside = () => {}): Promise<string[]> {
-    const known = this.#known.get(to) ?? new Known();
-    this.#known.set(to, known);
+    const known = this.#known.getOrInsertComputed(to, () => new Known());
     const missing = [...new Set(values)].filter((value) => !isInVersion(value, to) && known.get(value) === undefined);
     if (missing.length > 0) {
       const batch = this.#callConversionWebhook(to, missing);

@@ -106,9 +106,7 @@ export class RepositorySession implements Disposable {
 
   /** Opens a board's repository for saving, or creates it. Returns the snapshots that it had when it was first opened. */
   openBoard(board: string): Promise<ReadonlySet<string>> {
-    const opened = this.#openedBoards.get(board) ?? this.#openBoard(board);
-    this.#openedBoards.set(board, opened);
-    return opened;
+    return this.#openedBoards.getOrInsertComputed(board, () => this.#openBoard(board));
   }
 
   /** The boards for which `openBoard` was called. */

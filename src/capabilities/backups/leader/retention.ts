@@ -82,9 +82,8 @@ function findKeptKeys(all: readonly Backup[], own: readonly Backup[], retention:
   const past = own.filter((backup) => !doubted.includes(backup));
   const kept = new Map<string, Set<string>>();
   const keep = ({ id }: Backup, keys: readonly string[]) => {
-    const known = kept.get(id) ?? new Set();
+    const known = kept.getOrInsertComputed(id, () => new Set());
     for (const key of keys) known.add(key);
-    kept.set(id, known);
   };
   const keysOf = (claims: Backup["claims"]) => claims.map(({ claim }) => claim);
   const pinned = new Set([...retention.pinned, ...awaited.map(({ backup }) => backup)]);

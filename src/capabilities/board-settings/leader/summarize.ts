@@ -32,9 +32,8 @@ export function groupBoards(boards: readonly { readonly name: string; readonly s
     const keyOf = (message: string | undefined) => `${state} ${reason} ${message}`;
     const own = standing.message && toOneLine(standing.message, messageLengthMax);
     const message = groups.size < messagesMax || groups.has(keyOf(own)) ? own : undefined;
-    const group = groups.get(keyOf(message)) ?? { state, reason, message, names: [] };
+    const group = groups.getOrInsertComputed(keyOf(message), () => ({ state, reason, message, names: [] }));
     group.names.push(name);
-    groups.set(keyOf(message), group);
   }
   return Array.from(groups.values());
 }

@@ -36,8 +36,7 @@ export class Setbacks {
 
   /** Notes a message that must be repeated, although it may not be the cause. */
   suspect({ number }: StoredMessage): Suspect {
-    const suspect = this.#suspects.get(number) ?? { failures: 0, sinceMs: 0 };
-    this.#suspects.set(number, suspect);
+    const suspect = this.#suspects.getOrInsertComputed(number, () => ({ failures: 0, sinceMs: 0 }));
     forgetOldest(this.#suspects, suspectsMax);
     return suspect;
   }

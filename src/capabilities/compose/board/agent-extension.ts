@@ -62,8 +62,7 @@ export function composeExtension(host: ExtensionHost): AgentExtension {
     },
     async podObserved(pod, observed) {
       if (!hasAnnotation(pod, imageVolumesAnnotation) && readEarlierFormName(pod) === undefined) return;
-      const volumes = unkept.get(observed.uid) ?? new UnkeptVolumes();
-      unkept.set(observed.uid, volumes);
+      const volumes = unkept.getOrInsertComputed(observed.uid, () => new UnkeptVolumes());
       await volumes.update(pod, observed, runtime);
     },
     conditions: [

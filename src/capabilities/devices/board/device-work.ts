@@ -289,9 +289,7 @@ export class DeviceWork {
   }
 
   #ensurePodState(uid: string): PodState {
-    const state = this.#pods.get(uid) ?? { held: new Set(), resets: new Map(), warnings: new Map() };
-    this.#pods.set(uid, state);
-    return state;
+    return this.#pods.getOrInsertComputed(uid, () => ({ held: new Set(), resets: new Map(), warnings: new Map() }));
   }
 
   #wakePods(): void {

@@ -23,24 +23,18 @@ export interface FileRange {
 
 /** Reads the range, each chunk into a new buffer. Stops early at the end of the file. */
 export async function* readRange({ path, start, size }: FileRange): AsyncGenerator<Buffer, void, undefined> {
-  const file = await open(path);
-  try {
-    for (let done = 0; done < size;) {
-      const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, size - done));
-      const { bytesRead } = await file.read(buffer, 0, buffer.length, start + done);
-      if (bytesRead === 0) return;
-      done += bytesRead;
-      yield buffer.subarray(0, bytesRead);
-    }
-  } finally {
-    await file.close();
+  await using file = await open(path);
+  for (let done = 0; done < size;) {
+    const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, size - done));
+    const { bytesRead } = await file.read(buffer, 0, buffer.length, start + done);
+    if (bytesRead === 0) return;
+    done += bytesRead;
+    yield buffer.subarray(0, bytesRead);
   }
 }
 
 export async function collectBytes(chunks: Chunks): Promise<Buffer> {
-  const parts: Buffer[] = [];
-  for await (const chunk of chunks) parts.push(Buffer.from(chunk));
-  return Buffer.concat(parts);
+  return Buffer.concat(await Array.fromAsync(chunks, (chunk) => Buffer.from(chunk)));
 }
 
 export async function hashChunks(chunks: Chunks): Promise<string> {

@@ -1,6 +1,6 @@
 /** Loads the archives in the boot partition's folder `images` into this board's engine. */
 
-import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
+import { mkdir, mkdtempDisposable, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { fullImageName, isImageName, shortImageName } from "#api/rules/images/image-name.ts";
 import { messageOf } from "#lib/errors.ts";
@@ -58,26 +58,22 @@ export async function loadBootImages(bootDir: string, options: BootImagesOptions
 async function loadArchive(path: string, name: string, options: BootImagesOptions): Promise<void> {
   const { engine, architecture, progress } = options;
   await mkdir(options.scratch, { recursive: true });
-  const scratch = await mkdtemp(join(options.scratch, "bramble-image-"));
-  try {
-    const source = { name, path, chunks: readLargeFile(path) };
-    const images: readonly ArchiveImage[] = await readImages(
-      await openArchive(source, join(scratch, "archive"), unpackWith),
-    );
-    const tags = new Set(images.flatMap(({ names }) => names).filter((tag) => isImageName(tag) && !tag.includes("@")));
-    if (tags.size === 0) throw new Error("its image has no name: save it by its name, as in docker save myapp:1");
-    for (const tag of tags) {
-      const builds = images.filter(({ names }) => names.includes(tag));
-      const image = chooseForArchitecture(architecture, builds);
-      if (image === undefined)
-        throw noBuildError(
-          architecture,
-          builds.map(({ platform }) => platform.architecture),
-        );
-      await loadArchiveImage(engine, image, shortImageName(fullImageName(tag)));
-      progress(`loaded the image ${tag} from ${name}`);
-    }
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
+  await using scratch = await mkdtempDisposable(join(options.scratch, "bramble-image-"));
+  const source = { name, path, chunks: readLargeFile(path) };
+  const images: readonly ArchiveImage[] = await readImages(
+    await openArchive(source, join(scratch.path, "archive"), unpackWith),
+  );
+  const tags = new Set(images.flatMap(({ names }) => names).filter((tag) => isImageName(tag) && !tag.includes("@")));
+  if (tags.size === 0) throw new Error("its image has no name: save it by its name, as in docker save myapp:1");
+  for (const tag of tags) {
+    const builds = images.filter(({ names }) => names.includes(tag));
+    const image = chooseForArchitecture(architecture, builds);
+    if (image === undefined)
+      throw noBuildError(
+        architecture,
+        builds.map(({ platform }) => platform.architecture),
+      );
+    await loadArchiveImage(engine, image, shortImageName(fullImageName(tag)));
+    progress(`loaded the image ${tag} from ${name}`);
   }
 }

@@ -187,12 +187,11 @@ export class RegistryEndpoint {
 
   async #fetchUrl(url: URL, { method, headers, signal }: Omit<RegistryRequest, "path">): Promise<IncomingMessage> {
     const { host } = this.#place;
-    const agent =
-      this.#agents.get(url.origin) ??
+    const agent = this.#agents.getOrInsertComputed(url.origin, () =>
       this.#isInsecureRegistry().then((isTrusted) =>
         createHttpAgent(this.#network, url, host, isTrusted && url.host === host),
-      );
-    this.#agents.set(url.origin, agent);
+      ),
+    );
     const options = { ...this.exchangeOptions(signal), method, agent: await agent };
     return sendToSlowServer(url, { ...options, headers: { "user-agent": "bramble", ...headers } });
   }

@@ -19,9 +19,8 @@ export class HostOwners {
     this.#ingresses = ingresses;
     for (const ingress of ingresses) {
       for (const host of new Set([...ingressHosts(ingress), ...(hasRuleWithoutHost(ingress) ? [anyHost] : [])])) {
-        const naming = this.#byHost.get(host) ?? [];
+        const naming = this.#byHost.getOrInsert(host, []);
         naming.push(ingress);
-        this.#byHost.set(host, naming);
       }
     }
   }

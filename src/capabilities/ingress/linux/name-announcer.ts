@@ -64,8 +64,7 @@ export class NameAnnouncer {
 
   async #openResponder({ address, prefix }: BoardOnLan): Promise<HostResponder | undefined> {
     const { board, clock, random, node, isConnected } = this.#context;
-    const pace = this.#paces.get(address) ?? new ClaimPace(clock);
-    this.#paces.set(address, pace);
+    const pace = this.#paces.getOrInsertComputed(address, () => new ClaimPace(clock));
     const responder =
       this.#responders.get(address) ??
       (await HostResponder.open(createLanOpener(address, { reachesOwnBoard: true }), {

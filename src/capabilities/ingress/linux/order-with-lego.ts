@@ -1,5 +1,5 @@
 /** Runs `lego` for one order, with the fleet's account key. Its releases 4 and 5 differ in their options and files. */
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtempDisposable, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { finishProcess, startProcess } from "#platform/host/child-process.ts";
 import { proxyEnvironment } from "#platform/host/proxy-environment.ts";
@@ -30,29 +30,26 @@ export async function orderWithLego(
 ): Promise<IssuedCertificate> {
   const { directory, caBundle, externalAccount: customer } = order.issuer;
   await mkdir(runDirectory, { recursive: true, mode: 0o700 });
-  const place = await mkdtemp(join(runDirectory, "order-"));
-  try {
-    const trusted = join(place, "authority.pem");
-    if (caBundle !== undefined) await writeFile(trusted, caBundle);
-    await mkdir(join(place, "web"));
-    const settings = {
-      ...(caBundle !== undefined && { LEGO_CA_CERTIFICATES: trusted }),
-      // Other users of the board can read a command line, but not the environment.
-      ...(customer !== undefined && { LEGO_EAB_KID: customer.keyId, LEGO_EAB_HMAC: customer.hmacKey }),
-    };
-    const lego = createLegoRunner(place, settings, signal);
-    const { output: help } = await lego.run(["--help"]);
-    // Detect lego 5 by its command `accounts`, because Debian's builds report their version as "dev".
-    const isRelease5 = /^\s+accounts\s/m.test(help);
-    const { isDone, output } = await (isRelease5 ? runRelease5(lego, order) : runRelease4(lego, order, help));
-    if (!isDone) throw toOrderError(output, directory, order.hosts);
-    const issued = join(place, "certificates");
-    const names = await readdir(issued);
-    const read = (ending: RegExp) => readFile(join(issued, names.find((name) => ending.test(name)) ?? ""), "utf8");
-    return { certificate: await read(/(?<!\.issuer)\.crt$/), key: await read(/\.key$/) };
-  } finally {
-    await rm(place, { recursive: true, force: true });
-  }
+  await using temporary = await mkdtempDisposable(join(runDirectory, "order-"));
+  const place = temporary.path;
+  const trusted = join(place, "authority.pem");
+  if (caBundle !== undefined) await writeFile(trusted, caBundle);
+  await mkdir(join(place, "web"));
+  const settings = {
+    ...(caBundle !== undefined && { LEGO_CA_CERTIFICATES: trusted }),
+    // Other users of the board can read a command line, but not the environment.
+    ...(customer !== undefined && { LEGO_EAB_KID: customer.keyId, LEGO_EAB_HMAC: customer.hmacKey }),
+  };
+  const lego = createLegoRunner(place, settings, signal);
+  const { output: help } = await lego.run(["--help"]);
+  // Detect lego 5 by its command `accounts`, because Debian's builds report their version as "dev".
+  const isRelease5 = /^\s+accounts\s/m.test(help);
+  const { isDone, output } = await (isRelease5 ? runRelease5(lego, order) : runRelease4(lego, order, help));
+  if (!isDone) throw toOrderError(output, directory, order.hosts);
+  const issued = join(place, "certificates");
+  const names = await readdir(issued);
+  const read = (ending: RegExp) => readFile(join(issued, names.find((name) => ending.test(name)) ?? ""), "utf8");
+  return { certificate: await read(/(?<!\.issuer)\.crt$/), key: await read(/\.key$/) };
 }
 
 function createLegoRunner(place: string, settings: NodeJS.ProcessEnv, signal: AbortSignal): Lego {

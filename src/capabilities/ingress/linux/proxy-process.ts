@@ -53,27 +53,23 @@ export async function createProxyError(what: string): Promise<Error> {
 
 /** Starts HAProxy in its own session, to outlive this process. Ends it and rejects if it does not load in time. */
 export async function startProxy(directory: string, clock: Clock): Promise<LastingProcess> {
-  const log = await open(join(directory, proxyPaths.log), "a", 0o600);
+  await using log = await open(join(directory, proxyPaths.log), "a", 0o600);
+  const before = await readStateBeforeLoad(directory);
+  const child = spawnDetachedServer([program, "-W", "-f", join(directory, proxyPaths.config)], log.fd);
+  const failed = new Promise<never>((_, reject) => {
+    child.on("error", (cause) => reject(new UsageError(`${program} cannot be started: ${cause.message}`, { cause })));
+  });
+  failed.catch(() => {});
+  const started = child.pid === undefined ? await failed : await identifyProcess(child.pid);
+  if (started === undefined)
+    throw await createProxyError(`ended (${extractFailureReason(await readLog(directory, before))})`);
   try {
-    const before = await readStateBeforeLoad(directory);
-    const child = spawnDetachedServer([program, "-W", "-f", join(directory, proxyPaths.config)], log.fd);
-    const failed = new Promise<never>((_, reject) => {
-      child.on("error", (cause) => reject(new UsageError(`${program} cannot be started: ${cause.message}`, { cause })));
-    });
-    failed.catch(() => {});
-    const started = child.pid === undefined ? await failed : await identifyProcess(child.pid);
-    if (started === undefined)
-      throw await createProxyError(`ended (${extractFailureReason(await readLog(directory, before))})`);
-    try {
-      await waitUntilLoaded(started, directory, before, clock);
-    } catch (error) {
-      killProxy(started);
-      throw error;
-    }
-    return started;
-  } finally {
-    await log.close();
+    await waitUntilLoaded(started, directory, before, clock);
+  } catch (error) {
+    killProxy(started);
+    throw error;
   }
+  return started;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Talks to the running HAProxy. Only its listings are read: the answers to other commands differ between versions. */
 import { createConnection } from "node:net";
+import { text } from "node:stream/consumers";
 import { formatServerAddress, type ServerSlots, slotName } from "../board/server-slots.ts";
 
 const answersWithinMs = 5_000;
@@ -40,14 +41,7 @@ function parseActiveServers(listing: string): ReadonlyMap<string, string> {
 }
 
 function sendCommand(path: string, command: string, timeoutMs = answersWithinMs): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const socket = createConnection(path);
-    let answer = "";
-    socket.setEncoding("utf8").setTimeout(timeoutMs, () => socket.destroy(new Error("haproxy does not answer")));
-    socket.on("data", (text: string) => {
-      answer += text;
-    });
-    socket.on("error", reject).on("end", () => resolve(answer));
-    socket.end(`${command}\n`);
-  });
+  const socket = createConnection(path);
+  socket.setTimeout(timeoutMs, () => socket.destroy(new Error("haproxy does not answer")));
+  return text(socket.end(`${command}\n`));
 }

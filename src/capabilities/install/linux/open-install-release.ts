@@ -54,8 +54,7 @@ export async function openInstallRelease(
       const found: CheckedFile[] = [];
       const keyring = files.filter(({ name }) => name === keyringName && aptUrl !== undefined);
       for (const file of [...chooseFiles(source, files, architecture, hasDpkg), ...keyring]) {
-        const checking = checked.get(file.name) ?? check(file);
-        checked.set(file.name, checking);
+        const checking = checked.getOrInsertComputed(file.name, () => check(file));
         found.push(await checking);
       }
       return found;

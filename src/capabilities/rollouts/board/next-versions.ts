@@ -111,12 +111,11 @@ export class NextVersions {
   /** Updates the prefetch and readiness for an announced version. Returns the time until the next check. */
   #updateAnnouncement(uid: string, next: NextVersion, nextPod: Pod): number {
     const onChange = () => this.#host.wake(uid);
-    const announced = this.#announced.get(uid) ?? {
+    const announced = this.#announced.getOrInsertComputed(uid, () => ({
       next,
       waits: {},
       images: new ImagePrefetch(this.#host.context, next.version, onChange),
-    };
-    this.#announced.set(uid, announced);
+    }));
     const { againMs, ...waits } = this.#checkRolloutHours(next.hours);
     const isNews = !sameJson(waits, announced.waits);
     announced.waits = waits;

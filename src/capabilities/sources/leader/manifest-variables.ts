@@ -101,7 +101,7 @@ function hideValues(message: string, used: ReadonlyMap<string, string>): string 
     .sort((one, other) => other.form.length - one.form.length);
   if (found.length === 0) return unquoted;
   const patterns = found.map(({ form }) => {
-    const literal = form.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+    const literal = RegExp.escape(form);
     // A value such as `1` is also a part of many other words.
     return form.length < 4 ? `(?<!\\w)${literal}(?!\\w)` : literal;
   });

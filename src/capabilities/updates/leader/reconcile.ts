@@ -63,8 +63,7 @@ export class ImageUpdater {
   ): Promise<Outcome> {
     const { clock, informers, timeMs, openRegistry } = this.#options;
     const key = imageUpdateKey(workload);
-    const looks = this.#looks.get(key) ?? new WorkloadLooks(this.#options, openRegistry);
-    this.#looks.set(key, looks);
+    const looks = this.#looks.getOrInsertComputed(key, () => new WorkloadLooks(this.#options, openRegistry));
     const before = await this.#writer.ensureState(workload, signal);
     const facts = readWorkloadFacts(informers, workload);
     const inputs = hashInputs(workload, facts, settings);

@@ -33,8 +33,7 @@ export async function cloneVolumeOnce(
   signal: AbortSignal,
 ): Promise<void> {
   if (await pathExists(directory)) return;
-  const cloning = clones.get(directory) ?? cloneVolume(directory, origin, origins, signal);
-  clones.set(directory, cloning);
+  const cloning = clones.getOrInsertComputed(directory, () => cloneVolume(directory, origin, origins, signal));
   await cloning.finally(() => clones.delete(directory));
 }
 

@@ -148,13 +148,9 @@ async function readCompleteArchiveSize(path: string): Promise<number> {
   const end = Buffer.alloc(endMarkBytes, 1);
   let size = 0;
   try {
-    const file = await open(path);
-    try {
-      ({ size } = await file.stat());
-      await file.read(end, 0, endMarkBytes, Math.max(0, size - endMarkBytes));
-    } finally {
-      await file.close();
-    }
+    await using file = await open(path);
+    ({ size } = await file.stat());
+    await file.read(end, 0, endMarkBytes, Math.max(0, size - endMarkBytes));
   } catch (cause) {
     throw new UsageError(`${path} cannot be read (${messageOf(cause)})`, { cause });
   }

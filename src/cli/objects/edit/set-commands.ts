@@ -131,7 +131,7 @@ function findContainers(workload: PlainObject, pattern: string): readonly Templa
 }
 
 function matchContainers({ spec }: PlainObject, pattern: string): readonly TemplateContainer[] {
-  const parts = pattern.split("*").map((part) => part.replaceAll(/[^\w-]/g, "\\$&"));
+  const parts = pattern.split("*").map(RegExp.escape);
   return listContainers(spec).filter(({ name }) => new RegExp(`^${parts.join(".*")}$`).test(name));
 }
 

@@ -2,7 +2,7 @@
  * Reads the specifications of this board's pods from its disk. The containers' labels lack a pod's own labels and its
  * restart policy, and a pod that cannot start has no containers at all.
  */
-import { copyFile, mkdir, mkdtemp, readdir, rm, stat } from "node:fs/promises";
+import { copyFile, mkdir, mkdtempDisposable, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { viewSlice } from "#agent/slice/slice-view.ts";
 import { readKeptManifests } from "#agent/static-pods/kept-manifests.ts";
@@ -24,15 +24,11 @@ const keylessCipher: SecretCipher = { encrypt: () => "", decrypt: () => undefine
  */
 export async function readSlicePods(dataDir: string, node: string, scratchDir: string): Promise<readonly Pod[]> {
   loadNativeAddon(dataDir);
-  const scratch = await mkdtemp(join(scratchDir, "bramble-slice-"));
-  try {
-    const objects = await loadSlice(await copyDatabase(join(dataDir, "slice"), scratch));
-    // Invalid pods are skipped: the running bramble logs them and does not start them.
-    const view = viewSlice(new Map(objects.map((object) => [sliceKey(object), object])), node, () => {});
-    return [...view.pods.values()];
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
-  }
+  await using scratch = await mkdtempDisposable(join(scratchDir, "bramble-slice-"));
+  const objects = await loadSlice(await copyDatabase(join(dataDir, "slice"), scratch.path));
+  // Invalid pods are skipped: the running bramble logs them and does not start them.
+  const view = viewSlice(new Map(objects.map((object) => [sliceKey(object), object])), node, () => {});
+  return [...view.pods.values()];
 }
 
 /** Reads the static pods from the manifests that the board has saved. */

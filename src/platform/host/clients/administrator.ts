@@ -108,9 +108,7 @@ async function chooseVoter(files: AdministratorFiles, { mustAnswer = false } = {
   const transports = new Map<string, HttpsTransport>();
   const at = (server: string) => {
     const renewing = endMs !== undefined && { renewCertificate: () => renewAt(server) };
-    const transport = transports.get(server) ?? new HttpsTransport({ ...user, server, ...renewing });
-    transports.set(server, transport);
-    return transport;
+    return transports.getOrInsertComputed(server, () => new HttpsTransport({ ...user, server, ...renewing }));
   };
   const server = await findVoter(files, saved, at, mustAnswer);
   const isDue = endMs !== undefined && endMs - Date.now() < lifetimes.boardCertificate.renewMs;

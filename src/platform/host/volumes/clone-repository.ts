@@ -1,7 +1,7 @@
 /** Clones Git repositories as a user without any rights on the board. */
 
 import { randomInt } from "node:crypto";
-import { chown, lstat, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { chown, lstat, mkdtempDisposable, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { CloneRepository } from "#agent/ports/files.ts";
 import { OperationalError, UsageError } from "#lib/errors.ts";
@@ -51,26 +51,23 @@ export const cloneRepository: CloneRepository = async ({ repository, revision },
     throw new OperationalError("gitRepo volumes need a URL that begins with https://, http:// or git://");
   }
   // Clones in /var/tmp, as the unprivileged user cannot enter the data directory. Root copies the result afterwards.
-  const home = await mkdtemp(join(homes, await currentPrefix()));
+  await using temporary = await mkdtempDisposable(join(homes, await currentPrefix()));
+  const home = temporary.path;
   const user = randomInt(userIds.min, userIds.max);
-  try {
-    await chown(home, user, user);
-    const place = join(home, "clone");
-    const asUser = { uid: user, gid: user, cwd: home, signal };
-    const git = (...args: readonly string[]) =>
-      runCloneStep(
-        ["prlimit", ...limits, ...withStandardUmask(["git", "-c", "core.hooksPath=/dev/null", ...args])],
-        asUser,
-      );
-    await git("clone", "--quiet", "--template=", "--no-recurse-submodules", "--", repository, place);
-    if (revision !== undefined) await git("-C", place, "checkout", "--quiet", revision, "--");
-    const copy = ["cp", "--recursive", "--no-dereference", "--preserve=mode,timestamps,links"] as const;
-    await runCloneStep([...copy, `${place}/.`, directory], { cwd: home, signal });
-    // The repository is cloned only once per pod, so a power cut must not leave empty files.
-    await runCloneStep(["sync", "--file-system", directory], { cwd: home, signal });
-  } finally {
-    await rm(home, { recursive: true, force: true });
-  }
+  await chown(home, user, user);
+  const place = join(home, "clone");
+  const asUser = { uid: user, gid: user, cwd: home, signal };
+  const git = (...args: readonly string[]) =>
+    runCloneStep(
+      ["prlimit", ...limits, ...withStandardUmask(["git", "-c", "core.hooksPath=/dev/null", ...args])],
+      asUser,
+    );
+  await git("clone", "--quiet", "--template=", "--no-recurse-submodules", "--", repository, place);
+  if (revision !== undefined) await git("-C", place, "checkout", "--quiet", revision, "--");
+  const copy = ["cp", "--recursive", "--no-dereference", "--preserve=mode,timestamps,links"] as const;
+  await runCloneStep([...copy, `${place}/.`, directory], { cwd: home, signal });
+  // The repository is cloned only once per pod, so a power cut must not leave empty files.
+  await runCloneStep(["sync", "--file-system", directory], { cwd: home, signal });
 };
 
 async function runCloneStep(command: Command, options: ProcessOptions & { readonly cwd: string }): Promise<void> {

@@ -57,9 +57,7 @@ export class ContainerEnds {
   async #read(name: string): Promise<ContainerEnd> {
     const text = this.byName.has(name) ? "" : await readFile(this.#path(name), "utf8").catch(() => "");
     // A halt records its stop beside the pod's steps, so a newer record may have come during the read.
-    const end = this.byName.get(name) ?? jsonAs(containerEndSchema, text) ?? noEnd;
-    this.byName.set(name, end);
-    return end;
+    return this.byName.getOrInsertComputed(name, () => jsonAs(containerEndSchema, text) ?? noEnd);
   }
 
   async #write(name: string, end: ContainerEnd): Promise<void> {

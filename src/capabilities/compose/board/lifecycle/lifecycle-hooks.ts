@@ -16,9 +16,7 @@ export function createLifecycleHooks(host: ExtensionHost) {
     const { PodLifecycle } = await import("./pod-lifecycle.ts");
     const { BoardSiblings } = await import("./board-siblings.ts");
     siblings ??= new BoardSiblings(host);
-    const lifecycle = byUid.get(uid) ?? new PodLifecycle(uid, host.context, siblings);
-    byUid.set(uid, lifecycle);
-    return lifecycle;
+    return byUid.getOrInsertComputed(uid, () => new PodLifecycle(uid, host.context, siblings));
   }
 
   function findLifecycle(pod: Pod): Promise<PodLifecycle> | undefined {

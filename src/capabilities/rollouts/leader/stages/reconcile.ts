@@ -119,8 +119,7 @@ function rolloutController<T extends Workload>(
       judges.delete(key);
       return done;
     }
-    const judge = judges.get(key) ?? new RolloutJudge();
-    judges.set(key, judge);
+    const judge = judges.getOrInsertComputed(key, () => new RolloutJudge());
     const known = rollouts.findState(workload);
     const values =
       known && (await stamper.sync(toStampedWorkload(workload, readView(workload), known, signal), signal));
