@@ -143,7 +143,7 @@ export class Controller {
   }
 
   #applyOutcome(key: string, outcome: Outcome): void {
-    this.#counters?.[outcome.kind === "retry" ? "retried" : "done"].add();
+    this.#counters?.[outcome.kind === "retry" ? "retried" : "done"].inc();
     switch (outcome.kind) {
       case "done":
         this.#queue.forget(key);

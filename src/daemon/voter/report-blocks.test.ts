@@ -32,7 +32,7 @@ function startReports({ isIdle }: { isIdle: boolean }) {
   return { clock, metrics, events, logged, block };
 }
 
-it("says for how long, in which work and why the voter was blocked, and what to do", async () => {
+it("says for how long, in which work and why the voter was blocked, and what to do", () => {
   const { events, block } = startReports({ isIdle: false });
   block({ code: 200, garbage: 10, disk: 2_400 }, "the job controller");
   expect(events).toEqual([
@@ -42,7 +42,7 @@ it("says for how long, in which work and why the voter was blocked, and what to 
   ]);
 });
 
-it("counts every block, but reports one a minute unless they get much longer", () => {
+it("counts every block, but reports one a minute unless they get much longer", async () => {
   const { clock, metrics, logged, block } = startReports({ isIdle: false });
   for (const processor of [300, 1_200, 1_500, 2_400]) block({ processor });
   clock.advance(60_000);

@@ -15,8 +15,10 @@ export function createLifecycleHooks(host: ExtensionHost) {
   async function openLifecycle({ metadata: { uid = "" } }: Pod): Promise<PodLifecycle> {
     const { PodLifecycle } = await import("./pod-lifecycle.ts");
     const { BoardSiblings } = await import("./board-siblings.ts");
-    siblings ??= new BoardSiblings(host);
-    return byUid.getOrInsertComputed(uid, () => new PodLifecycle(uid, host.context, siblings));
+    return byUid.getOrInsertComputed(uid, () => {
+      siblings ??= new BoardSiblings(host);
+      return new PodLifecycle(uid, host.context, siblings);
+    });
   }
 
   function findLifecycle(pod: Pod): Promise<PodLifecycle> | undefined {
