@@ -17,6 +17,6 @@ export function registerProcessMetrics(registry: MetricRegistry): void {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1_000_000;
   });
-  const startSeconds = Date.now() / 1_000 - process.uptime();
+  const startSeconds = performance.timeOrigin / 1_000;
   registry.collect("process_start_time_seconds", "When the process started, since 1970.", () => startSeconds);
 }
