@@ -2,9 +2,11 @@
  * The names at which the global services of a project find one another on their own board. Each caller has a DNS domain
  * with those names, which comes first in its search list.
  */
+
 import { z } from "zod";
 import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import { hashName } from "#lib/hash-name.ts";
+import { memoize } from "#lib/memoize.ts";
 import type { Annotated } from "./annotations.ts";
 
 /** Each name of each caller is a DNS record on every board. */
@@ -32,11 +34,13 @@ export const siblingNames = defineJsonAnnotation(
 );
 
 /** Caches the result for each set of annotations. Objects are immutable, and each pod reads those of many Services. */
-const known = new WeakMap<object, readonly SiblingGroup[]>();
+const readGroups = memoize(
+  (annotations: NonNullable<Annotated["annotations"]>) => siblingNames.read({ metadata: { annotations } }).value ?? [],
+);
 
 export function readSiblingGroups({ annotations }: Annotated): readonly SiblingGroup[] {
   if (annotations?.[siblingNames.key] === undefined) return [];
-  return known.getOrInsertComputed(annotations, () => siblingNames.read({ metadata: { annotations } }).value ?? []);
+  return readGroups(annotations);
 }
 
 /** It is short, because musl limits the search list's length. */

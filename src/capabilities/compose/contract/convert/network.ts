@@ -83,7 +83,8 @@ export function addSiblingNames(
 ): void {
   const byNames = new Map<string, SiblingGroup>();
   const addCaller = (caller: string, names: string[]) => {
-    if (names.length > 0) byNames.getOrInsert(names.join(), { callers: [], names }).callers.push(caller);
+    const callers = byNames.get(names.join())?.callers ?? [];
+    if (names.length > 0) byNames.set(names.join(), { callers: [...callers, caller], names });
   };
   for (const caller of listLocalCallers(pod, pods, conversion))
     addCaller(caller.name, listNamesFor(caller, pod, conversion));
