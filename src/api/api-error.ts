@@ -111,10 +111,14 @@ export class ApiError extends Error {
   }
 
   /** Builds a 403 error. For a non-resource URL, pass an empty `plural`. */
-  static forbidden(resource: PluralName, name: string, why: string): ApiError {
-    if (resource.plural === "") return new ApiError("Forbidden", `forbidden: ${why}`, {});
+  static forbidden(resource: PluralName, name: string, why: string, causes: readonly Cause[] = []): ApiError {
+    if (resource.plural === "") return new ApiError("Forbidden", `forbidden: ${why}`, withCauses({}, causes));
     const object = name === "" ? qualifiedResourceName(resource) : `${qualifiedResourceName(resource)} "${name}"`;
-    return new ApiError("Forbidden", `${object} is forbidden: ${why}`, pluralDetails(resource, name));
+    return new ApiError(
+      "Forbidden",
+      `${object} is forbidden: ${why}`,
+      withCauses(pluralDetails(resource, name), causes),
+    );
   }
 
   /** Nothing new may be created in a namespace that is being deleted. */
@@ -275,6 +279,11 @@ export class ApiError extends Error {
   static timeout(message: string): ApiError {
     return new ApiError("Timeout", `Timeout: ${message}`);
   }
+}
+
+/** Returns the cause with this reason, if `error` is a refusal that has one. */
+export function findCause(error: unknown, reason: Cause["reason"]) {
+  return error instanceof ApiError ? error.details?.causes?.find((cause) => cause.reason === reason) : undefined;
 }
 
 function isReason(reason: string | undefined): reason is StatusReason {

@@ -1,7 +1,11 @@
 import type { MigrationStep } from "./step.ts";
 import { admissionRuleVersions } from "./steps/admission-rule-versions.ts";
 import { appliedVersions } from "./steps/applied-versions.ts";
+import { boardJobStates } from "./steps/board-job-states.ts";
+import { composeExternal } from "./steps/compose-external.ts";
 import { defaultTolerations } from "./steps/default-tolerations.ts";
+import { formApplications } from "./steps/form-applications.ts";
+import { mainRolloutFailure } from "./steps/main-rollout-failure.ts";
 import { timeZoneNames } from "./steps/time-zone-names.ts";
 import { unusedWebhook } from "./steps/unused-webhook.ts";
 import { upgradeBoardReasons } from "./steps/upgrade-board-reasons.ts";
@@ -14,4 +18,8 @@ export const steps: readonly MigrationStep[] = [
   defaultTolerations,
   unusedWebhook,
   timeZoneNames,
+  composeExternal,
+  boardJobStates,
+  mainRolloutFailure,
+  formApplications,
 ];

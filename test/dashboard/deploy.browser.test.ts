@@ -6,9 +6,12 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { apiPath, resourceOfKind } from "#api/api-path.ts";
 import { loadedImageName } from "#api/rules/images/pod-images.ts";
 import { setWorkloadStopped } from "#api/rules/stopped-workload.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { formApplications } from "#migrations/steps/form-applications.ts";
 import type { Loose } from "#test/support/apiserver/test-api.ts";
-import { readEarlierFormObjects } from "#test/support/capabilities/deploy/earlier-form-objects.ts";
+import { administrator as administratorIdentity } from "#test/support/apiserver/test-api.ts";
 import { sampleStatus, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
+import { readFormObjects } from "#test/support/form-objects.ts";
 import { encodeKeptFiles } from "#test/support/kept-files.ts";
 import { Browser, signIn, type WatchedPage } from "./browser.ts";
 import { FixtureFleet, mayDoAll, mayReadPods } from "./fixture-fleet.ts";
@@ -315,11 +318,12 @@ describe("the form for an image", { timeout: 300_000 }, () => {
   });
 
   it("edits the applications of the earlier form, which keep their Services and claims", async () => {
-    for (const object of ["diary", "plain"].flatMap(readEarlierFormObjects))
+    for (const object of ["diary", "plain"].flatMap(readFormObjects))
       await fixture.create(
         `${apiPath({ resource: resourceOfKind(object.kind), namespace: "default" })}?fieldManager=bramble-create`,
         object,
       );
+    await formApplications.migrateState(new ApiClient(fixture.https.fleet.api.asTransport(administratorIdentity)));
     const service = (await read(`${core}/default/services/diary`)).body;
     const { uid } = (await read(`${apps}/default/deployments/diary`)).body.metadata;
     const page = await open(administrator);
@@ -341,12 +345,11 @@ describe("the form for an image", { timeout: 300_000 }, () => {
       ...service.spec,
       ports: [{ ...service.spec.ports[0], targetPort: 8080 }],
     });
-    expect((await read(`${core}/default/configmaps/diary`)).body.metadata.ownerReferences).toMatchObject([{ uid }]);
     await edit("diary");
     await field("Image").fill("example/diary:2");
     await save("diary");
 
-    const template = readEarlierFormObjects("plain").at(-1).spec.template;
+    const template = readFormObjects("plain").at(-1).spec.template;
     const pod = await fixture.create(`${core}/default/pods`, {
       ...template,
       metadata: { ...template.metadata, name: "plain-1" },

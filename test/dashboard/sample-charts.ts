@@ -55,5 +55,5 @@ export function sampleMarks(): HistoryPage {
     entry(4.1, { type: "change", severity: "info", title: "<b>admin</b> changed the labels of pi-1" }),
     entry(4, { type: "update", severity: "info", title: "thermometer was updated to 1.4" }),
   ];
-  return { entries, now: new Date().toISOString(), omitted: 0, damaged: 0, waitsFor: [] };
+  return { entries, now: new Date().toISOString(), omitted: 0, damaged: 0 };
 }

@@ -151,19 +151,16 @@ it("writes nothing for runs that succeed, and keeps a failure when the voters ha
   await expectStatus("Scheduled; Failed b2; Missed b3; Ready b1");
 });
 
-it("names the boards that have not heard of a suspension or a deletion, and those that are too old", async () => {
-  const { fleet, team, read, inSlice, expectStatus, report, unplug } = await startFleet();
+it("names the boards that have not heard of a suspension or a deletion", async () => {
+  const { fleet, team, read, expectStatus, report, unplug } = await startFleet();
   await team.create("BoardJob", "water", job(hourly));
   await report(["b1", "b2", "b3"]);
-  const old = { status: { declaredFeatures: null, nodeInfo: { kubeletVersion: "v1.34.0+bramble.0.8.0" } } };
-  await fleet.test.send("PATCH", "/api/v1/nodes/b3/status", old, "application/merge-patch+json");
-  await expectStatus("Scheduled; Unable b3; Ready b1,b2");
-  await fleet.until("the old board has no order", () => inSlice("b3") === undefined);
+  await expectStatus("Scheduled; Ready b1,b2,b3");
   await unplug("b2");
   const warning = "b2 is offline and has not heard of this: it may go on running water until it returns";
   expect(JSON.stringify(await team.tryPatch("BoardJob", "water", { spec: { suspend: true } }))).toContain(warning);
-  await report(["b1"]);
-  await expectStatus("Suspended; Unable b3; Unaware b2; Ready b1");
+  await report(["b1", "b3"]);
+  await expectStatus("Suspended; Unaware b2; Ready b1,b3");
   expect((await read()).status.message).toBe("not heard yet, so runs may go on: b2");
   expect(JSON.stringify(await fleet.test.send("DELETE", jobPath))).toContain(warning);
   expect(await read()).toBeUndefined();

@@ -124,10 +124,7 @@ it("a file of several megabytes fits into Secrets", async () => {
   expect(spec.template.spec.volumes[0].projected.sources).toMatchObject([{ secret: {} }, { secret: {} }]);
 });
 
-it.each([
-  ["applied", undefined],
-  ["held", [{ name: "shop", heldVersion: "0123456789abcdef" }]],
-])("a source holds a project that 0.7.0 has %s in its own namespace, until it changes", async (_, earlierProjects) => {
+it("a source holds a project of 0.7.0 in its own namespace, and hides its passwords when it changes", async () => {
   await addSource();
   await applyEarlier(fleet.api, "bramble-source", { "bramble.io/source": "default/fleet" });
   const objects = [
@@ -135,41 +132,34 @@ it.each([
     { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "db-wg0-conf" },
     { apiVersion: "apps/v1", kind: "Deployment", namespace: "shop", name: "db" },
   ];
-  const status = { revision: "0".repeat(64), objects, earlierProjects };
+  const status = { revision: "0".repeat(64), objects };
   await fleet.api.send("PATCH", `${sourcesPath}/fleet/status`, { status }, mergePatch);
   const before = (await fleet.api.get(`${apps}/deployments`)).body.items;
-  expect(await fleet.round()).toContain("The Compose project shop stays as an earlier release applied it");
-  await expect.poll(async () => (await fleet.events()).join()).toMatch(/After that, .* now go into Secrets/);
-  expect((await fleet.events()).join()).not.toContain("HEALTHCHECK");
+  expect(await fleet.round()).toContain("The Compose project shop stays as it was applied");
   await applyBySource();
   expect((await fleet.api.get(`${apps}/deployments`)).body.items).toEqual(before);
-  expect((await bramble("compose ls")).err).toContain("bramble describe -n default manifestsource fleet");
   changeFiles(fleet.home, { "shop/.env": "PW=hunter4" });
   await applyBySource();
   expect(await readEverything(fleet.api, "view")).not.toContain("hunter");
 });
 
-it("a project of 0.7.0 is told, changes at its next apply, and is told of its earlier revision", async () => {
+it("the next apply of a project of 0.7.0 leaves its passwords only in the earlier revision", async () => {
   const running = await SmallFleet.start(["b1"]);
   try {
     const { test } = running;
     await applyEarlier(test, "bramble");
     await running.pass(2_000);
-    expect((await bramble("compose ls", test)).err).toMatch(
-      /^Note: shop: An earlier release applied db.* The next apply/,
-    );
-    const { err } = await bramble(`apply -f ${fleet.home}/shop`, test);
-    expect(err).toMatch(/this apply restarts db.*changed since an earlier release.* now go into Secrets/s);
+    const apply = async () => expect(await bramble(`apply -f ${fleet.home}/shop`, test)).toMatchObject({ code: 0 });
+    await apply();
     await running.pass(15_000);
-    const [, remedy = ""] = /delete them: bramble (.*)/.exec((await bramble("compose -p shop ps", test)).err) ?? [];
     expect(await readEverything(test, "view")).toContain("hunter2");
-    expect(await bramble(remedy, test)).toMatchObject({
-      code: 0,
-      out: expect.stringMatching(/^replicaset.* deleted\nconfigmap "db-wg0-conf" deleted\n$/),
-    });
+    const sets: Loose[] = (await test.get(`${apps}/replicasets`)).body.items;
+    for (const { metadata } of sets.filter(({ spec }) => spec.replicas === 0))
+      await bramble(`delete -n shop replicaset ${metadata.name} --wait=false`, test);
+    await running.pass(2_000);
+    await bramble("delete -n shop configmap db-wg0-conf --wait=false", test);
     await running.pass(2_000);
     expect(await readEverything(test, "view")).not.toContain("hunter");
-    expect((await bramble("compose -p shop ps", test)).err).toBe("");
   } finally {
     await running.stop();
   }

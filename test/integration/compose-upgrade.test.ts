@@ -1,10 +1,11 @@
-/** A Compose project whose objects release 0.6.0 has written, under today's leader and today's command. */
+/** Compose projects after an upgrade: from stored objects and a status without records, and under another converter. */
 
-import { readFileSync, statSync, utimesSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { parseSource } from "#capabilities/sources/linux/parse-source.ts";
+import type { SourceParser } from "#capabilities/sources/linux/source-content.ts";
 import { administrator, type Loose } from "#test/support/apiserver/test-api.ts";
-import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { changeFiles, openGitServer } from "#test/support/git-server.ts";
 import { configMap, mergePatch, openSourceFleet, type SourceFleet, sourcesPath } from "#test/support/source-fleet.ts";
@@ -14,12 +15,23 @@ const text: string = released.files["shop/compose.yaml"];
 const apps = "/apis/apps/v1/namespaces/default";
 const core = "/api/v1/namespaces/default";
 
-const held = "The Compose project shop stays as an earlier release applied it";
+const held = "The Compose project shop stays as it was applied";
 
 let fleet: SourceFleet;
+let isUpgraded = false;
+
+/** After the upgrade, the converter changes each template and makes no policies. */
+const parse: SourceParser = async function* (request) {
+  for await (const item of parseSource(request)) {
+    const object: Loose = isUpgraded && item.type === "converted" ? item.found.object : {};
+    if (object.spec?.template !== undefined) object.spec.template.spec.terminationGracePeriodSeconds = 77;
+    if (object.kind !== "NetworkPolicy") yield item;
+  }
+};
 
 beforeEach(async () => {
-  fleet = await openSourceFleet();
+  isUpgraded = false;
+  fleet = await openSourceFleet(parse);
   changeFiles(fleet.home, released.files);
 });
 afterEach(() => fleet[Symbol.dispose]());
@@ -56,14 +68,15 @@ async function readProject() {
   return replies.flatMap(({ body }) => body.items.map(({ metadata, spec, data }: Loose) => [metadata.uid, spec, data]));
 }
 
-const readRules = async () =>
-  (await fleet.api.get(`${apps}/deployments/web`)).body.metadata.annotations["bramble.io/compose-rules"];
+const isConverted = async () =>
+  (await fleet.api.get("/apis/networking.k8s.io/v1/networkpolicies")).body.items.some(
+    ({ metadata }: Loose) => metadata.name === "web-networks",
+  );
 
 it("a source leaves the project as it is, also after other changes and under another leader, until its file changes", async () => {
   await restoreSource();
   const before = await readProject();
-  expect(await fleet.round()).toMatch(/^Synced: .* 10 objects\. The Compose project shop stays as an earlier release/);
-  await expect.poll(async () => (await fleet.events()).join()).toContain("ComposeChange: After that, ");
+  expect(await fleet.round()).toMatch(/^Synced: .* 10 objects\. The Compose project shop stays as it was/);
   changeFiles(fleet.home, { "other.yaml": configMap("other") });
   expect(await fleet.round()).toContain("11 objects");
   await fleet.changeLeader();
@@ -73,8 +86,8 @@ it("a source leaves the project as it is, also after other changes and under ano
   await fleet.round();
   expect((await fleet.api.get(`${core}/services/db`)).status).toBe(200);
   changeFiles(fleet.home, { "shop/compose.yaml": text.replace("image: db", "image: db:2") });
-  expect(await fleet.round()).toMatch(/^Synced: (?!.*earlier release)/);
-  expect(await readRules()).toBeDefined();
+  expect(await fleet.round()).toMatch(/^Synced: (?!.*stays as)/);
+  expect(await isConverted()).toBe(true);
   const { items } = (await fleet.api.get(`${core}/persistentvolumeclaims`)).body;
   expect(items.map(({ metadata }: Loose) => metadata.name)).toEqual(["db", "folder-data"]);
 });
@@ -101,21 +114,22 @@ it("a git source holds the project through other commits, and through a mistake 
   expect(await fleet.round()).toContain(held);
   expect(await readProject()).toEqual(before);
   server.push({ "shop/compose.yaml": text.replace("image: db", "image: db:2") });
-  expect(await fleet.round()).toMatch(/^Synced: (?!.*earlier release)/);
-  expect(await readRules()).toBeDefined();
+  expect(await fleet.round()).toMatch(/^Synced: (?!.*stays as)/);
+  expect(await isConverted()).toBe(true);
 });
 
-it("a leader with another copy of the folder asks for a check that leaves the project held", async () => {
+it("a person who accepts another copy of the folder leaves the project held", async () => {
   await restoreSource();
   const appliedTime = new Date(statSync(fleet.home).ctimeMs + 1_000).toISOString();
   const status = { origin: `b2:${fleet.home}`, appliedTime };
   await fleet.api.send("PATCH", `${sourcesPath}/fleet/status`, { status }, mergePatch);
-  expect(await fleet.round()).toMatch(/^Outdated: b1:\S+ cannot be compared with b2:.*: touch \S+$/);
-  const touchFolder = () => {
-    utimesSync(fleet.home, new Date(), new Date());
-    return fleet.round();
-  };
-  await expect.poll(touchFolder, { timeout: 10_000, interval: 500 }).toContain(held);
+  const said = await fleet.round();
+  expect(said).toMatch(/^Outdated: /);
+  expect((await fleet.api.get(`${sourcesPath}/fleet`)).body.status.heldRevision).toContain(said.slice(-10));
+  await fleet.accept(said);
+  expect(await fleet.round()).toContain(held);
+  expect(await fleet.round()).toContain(held);
+  expect((await fleet.api.get(`${sourcesPath}/fleet`)).body.status.heldRevision).toBeUndefined();
 });
 
 it("a source overwrites neither an object that a person has created, nor a project of the same name", async () => {
@@ -133,27 +147,11 @@ it("a source overwrites neither an object that a person has created, nor a proje
 it("a source applies today's rules once a person accepts them", async () => {
   await restoreSource();
   const [, revision] = /accept=(\w+)/.exec(await fleet.round()) ?? [];
-  expect(await readRules()).toBeUndefined();
+  expect(await isConverted()).toBe(false);
   await fleet.change({ metadata: { annotations: { "bramble.io/accept": revision } } });
   await fleet.round();
-  expect(await fleet.round()).toMatch(/^Synced: (?!.*earlier release)/);
-  expect(await readRules()).toBeDefined();
-});
-
-it("the first apply after the upgrade says what will behave otherwise, and later ones do not", async () => {
-  await restoreObjects("bramble");
-  const actions = { connect: async () => connectionTo(fleet.api.api.asTransport(administrator)) };
-  const bramble = (word: string) => brambleCommand(`${word} -n default -f ${fleet.home}/shop`, { actions });
-  const { changes } = converted(text);
-  expect(changes).not.toEqual([]);
-  const { err: unchanged } = await bramble("diff");
-  changeFiles(fleet.home, { "shop/compose.yaml": text.replace("image: web", "image: web:2") });
-  const { err: edited } = await bramble("apply");
-  for (const err of [unchanged, edited])
-    expect(err.match(/changed since an earlier release applied this file/g)).toHaveLength(changes.length);
-  expect(unchanged).not.toMatch(/this apply restarts .*web/);
-  expect(edited).toMatch(/this apply restarts .*web/);
-  expect(await bramble("apply")).toMatchObject({ code: 0, err: expect.not.stringContaining("earlier release") });
+  expect(await fleet.round()).toMatch(/^Synced: (?!.*stays as)/);
+  expect(await isConverted()).toBe(true);
 });
 
 function compose(line: string) {
@@ -185,38 +183,58 @@ it("down -v deletes the claims of an earlier release only with the project's fil
   expect((await compose(`-f ${fleet.home}/shop down -v`)).out).toContain('persistentvolumeclaim "db" deleted');
 });
 
-/** Applies the project as release 0.8.0 did: it passed `text` on, where the file has `written`. */
-async function applyWithRules3(written: string, text: string): Promise<void> {
-  const writeFile = (id: string) =>
-    changeFiles(fleet.home, {
-      "shop/compose.yaml": `services: {web: {image: web, restart: always, environment: {ID: '${id}', PASSWORD: hunter2}}}`,
-    });
-  writeFile(text);
-  await fleet.addSource({ folder: fleet.home });
-  expect(await fleet.round()).toMatch(/^Synced/);
-  const path = `${apps}/deployments/web`;
-  const metadata = { annotations: { "bramble.io/compose-rules": "3" } };
-  await fleet.api.send("PATCH", path, { metadata }, mergePatch);
-  writeFile(written);
+const shop = "services: {web: {image: web, restart: always, environment: {PASSWORD: $PW}}}";
+const readTemplate = async () => (await fleet.api.get(`${apps}/deployments/web`)).body.spec.template;
+
+async function applyAndUpgrade(): Promise<void> {
+  changeFiles(fleet.home, { "shop/compose.yaml": shop });
+  await fleet.create(`${core}/secrets`, { metadata: { name: "variables" }, stringData: { PW: "hunter2" } });
+  await fleet.addSource({ folder: fleet.home, variablesFrom: [{ secretName: "variables" }] });
+  expect(await fleet.round()).toMatch(/^Synced: (?!.*stays as)/);
+  isUpgraded = true;
   await fleet.changeLeader();
 }
 
-const readTemplate = async () => (await fleet.api.get(`${apps}/deployments/web`)).body.spec.template;
-
-it("a source holds a project of 0.8.0 whose templates now get values", async () => {
-  await applyWithRules3("{{.Node.Hostname}}", "{{`{{.Node.Hostname}}`}}");
-  const before = await readTemplate();
+it.each([
+  ["a file", async () => changeFiles(fleet.home, { "shop/compose.yaml": `${shop} # edited` })],
+  ["a new file", async () => changeFiles(fleet.home, { "shop/.env": "OTHER=1" })],
+  ["a variable", () => fleet.api.send("PATCH", `${core}/secrets/variables`, { stringData: { PW: "2" } }, mergePatch)],
+])("a later upgrade changes and prunes nothing, also beside another change, until %s changes", async (_, change) => {
+  await applyAndUpgrade();
+  const before = await readProject();
+  changeFiles(fleet.home, { "other.yaml": configMap("other") });
   expect(await fleet.round()).toContain(held);
-  expect(await readTemplate()).toEqual(before);
-});
-
-it("a source holds a project of 0.9.0 whose global service has a volume and a password", async () => {
-  const db = "{image: db, environment: {PASSWORD: hunter2}, volumes: [data:/data], deploy: {mode: global}}";
-  changeFiles(fleet.home, { "shop/compose.yaml": `services: {db: ${db}}\nvolumes: {data: }` });
-  await fleet.addSource({ folder: fleet.home });
-  expect(await fleet.round()).toMatch(/^Synced/);
-  const metadata = { annotations: { "bramble.io/compose-rules": "4" } };
-  await fleet.api.send("PATCH", `${apps}/daemonsets/db`, { metadata }, mergePatch);
   await fleet.changeLeader();
   expect(await fleet.round()).toContain(held);
+  expect(await readProject()).toEqual(before);
+  await change();
+  expect(await fleet.round()).toMatch(/^Synced: (?!.*stays as)/);
+  expect((await readTemplate()).spec.terminationGracePeriodSeconds).toBe(77);
+  expect(await isConverted()).toBe(false);
+});
+
+it("a file that is edited during a later upgrade is applied", async () => {
+  await applyAndUpgrade();
+  changeFiles(fleet.home, { "shop/compose.yaml": shop.replace("image: web", "image: web:2") });
+  await fleet.round();
+  expect((await readTemplate()).spec.containers[0].image).toBe("web:2");
+});
+
+it("a held workload is repaired if it is converted to the same pods", async () => {
+  await applyAndUpgrade();
+  isUpgraded = false;
+  await fleet.api.send("PATCH", `${sourcesPath}/fleet/status`, { status: { projects: null } }, mergePatch);
+  const before = await readTemplate();
+  const spec = { replicas: 3, template: { spec: { terminationGracePeriodSeconds: 5 } } };
+  await fleet.api.send("PATCH", `${apps}/deployments/web`, { spec }, mergePatch);
+  expect(await fleet.round()).toContain(held);
+  expect((await fleet.api.get(`${apps}/deployments/web`)).body.spec).toMatchObject({ replicas: 1, template: before });
+});
+
+it("keeps the digests that sources have stored", async () => {
+  changeFiles(fleet.home, { "shop/compose.yaml": "services: {web: {image: web}}", "shop/.env": "A=1" });
+  await fleet.addSource({ folder: fleet.home });
+  await fleet.round();
+  const [{ files, variables }] = (await fleet.api.get(`${sourcesPath}/fleet`)).body.status.projects;
+  expect([files, variables]).toEqual(["7bb691da9070df55", "8a38ea68e86999a4"]);
 });

@@ -3,15 +3,12 @@ import { expect, it } from "vitest";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { findGroup } from "#api/rules/applications/application-ref.ts";
-import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { beginSearch } from "#capabilities/backups/contract/data-search.ts";
 import { planSearch } from "#capabilities/backups/leader/search/plan.ts";
 import { projectLabel } from "#capabilities/compose/contract/annotations.ts";
 import { dataLossCondition } from "#capabilities/compose/contract/image-volumes.ts";
-import { describePlainValues } from "#capabilities/compose/contract/plain-values.ts";
 import { waitingPods } from "#telemetry/attention/waiting-pods.ts";
 import type { Loose } from "#test/support/apiserver/test-api.ts";
-import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
 const text = "a;echo b";
 
@@ -34,13 +31,6 @@ it("the name of a pod's owner", () => {
 it("the path of an image's VOLUME", () => {
   const condition = dataLossCondition(buildPod(), [{ container: "web", path: `/${text}` }]);
   expect(condition?.message).toContain(`tar -C '/${text}' -cf`);
-});
-
-it("the source that a workload names", () => {
-  const { metadata, ...fields } = converted("services: {a: {image: a, command: b}}").find("Deployment", "a");
-  const annotations = { [sourceAnnotation]: `${text}/${text}` };
-  const workload = { ...fields, metadata: { ...metadata, annotations } };
-  expect(describePlainValues([workload])).toContain(`describe -n '${text}' manifestsource '${text}'`);
 });
 
 it("the backup that a claim asks for", () => {

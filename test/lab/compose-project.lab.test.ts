@@ -1,5 +1,5 @@
 /**
- * Compose projects that release 0.6.0 applied, with its command and from a source: the upgrade, and then `bramble compose`.
+ * Compose projects that release 0.9.0 applied, with its command and from a source: the upgrade, and then `bramble compose`.
  *
  * @module-tag long
  */
@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { runTool } from "#scripts/releasing/run-tool.ts";
 import { changeFiles } from "#test/support/git-server.ts";
-import { earlierReleases } from "./earlier-releases.ts";
+import { lastRelease } from "./earlier-releases.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { makeBuild, ownBuild, programOf } from "./lab-builds.ts";
@@ -18,7 +18,6 @@ import { removeLab } from "./remove-lab.ts";
 
 const name = "test-compose-project";
 const soon = { timeout: 120_000, interval: 2_000 };
-const isolationNote = "applied this file: networks now isolate, so till no longer reaches web";
 let scratch = "";
 let lab: Lab;
 
@@ -55,7 +54,7 @@ volumes: {data: }
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "bramble-compose-"));
   await removeLab(name);
-  const { commit = "" } = earlierReleases.find(({ release }) => release === "0.6.0") ?? {};
+  const { commit } = lastRelease;
   lab = await upLab({ name, boards: 1, voters: 1, bramble: true, builds: { b1: commit }, say: () => {} });
   changeFiles(scratch, {
     "shop/compose.yaml": composeFile("till", web),
@@ -73,35 +72,29 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-it("keeps pods, data and connections through the upgrade", { timeout: 400_000 }, async () => {
+it("keeps pods and data through the upgrade", { timeout: 400_000 }, async () => {
   await expect.poll(async () => (await listContainers()).split(" "), soon).toHaveLength(3);
-  await expect.poll(askWeb, soon).toContain("from web-");
   const before = await listContainers();
   await lab.install("b1", ownBuild);
-  await expect.poll(readCondition, soon).toContain("wiki stays as an earlier release applied it");
+  await expect.poll(readCondition, soon).toContain("wiki stays as it was applied");
   await expect.poll(() => countStarts("-n shop deployment/till"), soon).toBe(1);
   expect(await countStarts("deployment/wiki")).toBe(1);
-  expect(await askWeb()).toContain("from web-");
-  expect(await kubectl("get networkpolicies -A -o name")).toBe("");
   expect(await listContainers()).toBe(before);
 });
 
-it("says at the second apply what changes, and then changes it", { timeout: 400_000 }, async () => {
-  const said = await bramble("apply -f compose.yaml");
-  const [announced] = said.split(/^namespace\/shop /m);
-  expect(announced).toContain(isolationNote);
-  expect(announced).toContain("this apply restarts till:");
+it("converts the project again at its next apply", { timeout: 400_000 }, async () => {
+  await bramble("apply -f compose.yaml");
   await expect.poll(() => countStarts("-n shop deployment/till"), soon).toBe(2);
   await expect.poll(askWeb, soon).toContain("failed");
 });
 
 it("changes the source's project once a person accepts that", { timeout: 400_000 }, async () => {
-  const [, command = ""] = /you run: bramble (.*accept=\w+)/.exec(await readCondition()) ?? [];
+  const [, command = ""] = /run: bramble (.*accept=\w+)/.exec(await readCondition()) ?? [];
   // The project mounts a host path, which the source's account may do only in a trusted namespace.
   await kubectl("label namespace default pod-security.kubernetes.io/enforce=privileged");
   await kubectl(command);
   await expect.poll(() => countStarts("deployment/wiki"), soon).toBe(2);
-  await expect.poll(readCondition, soon).toMatch(/is applied: (?!.*earlier release)/);
+  await expect.poll(readCondition, soon).toMatch(/is applied: (?!.*stays as)/);
 });
 
 it("restarts, stops and removes the project, whose logs and data stay", { timeout: 400_000 }, async () => {

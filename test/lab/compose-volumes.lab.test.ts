@@ -1,6 +1,5 @@
 /**
- * What Compose services write to their image's `VOLUME`, on a board with Docker and one with Podman. The fleet begins with a
- * release that did not keep it.
+ * What Compose services write to their image's `VOLUME`, on a board with Docker and one with Podman.
  *
  * @module-tag long
  */
@@ -13,10 +12,8 @@ import { messageOf } from "#lib/errors.ts";
 import { runTool } from "#scripts/releasing/run-tool.ts";
 import { busyboxFiles, ownArchitecture, writeImage } from "#scripts/write-image.ts";
 import { changeFiles } from "#test/support/git-server.ts";
-import { earlierReleases } from "./earlier-releases.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
-import { ownBuild } from "./lab-builds.ts";
 import { removeLab } from "./remove-lab.ts";
 
 const name = "test-compose-volumes";
@@ -44,15 +41,12 @@ async function crash(service: string): Promise<void> {
 beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), "bramble-compose-"));
   await removeLab(name);
-  const { commit = "" } = earlierReleases.find(({ release }) => release === "0.6.0") ?? {};
-  const builds = { b1: commit, b2: commit };
   lab = await upLab({
     name,
     boards: 2,
     voters: 1,
     bramble: true,
     engines: ["b2=podman"],
-    builds,
     shared: [scratch],
     say: () => {},
   });
@@ -74,24 +68,19 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-it("restarts nothing for the upgrade, and says how to save what a service has written", {
-  timeout: 600_000,
-}, async () => {
-  const folder = join(scratch, "source");
-  changeFiles(folder, { "wiki/compose.yaml": `services: {wiki: ${service("b2", "store:1")}}` });
-  await kubectl("create serviceaccount deployer");
-  await kubectl("create rolebinding deployer --clusterrole=edit --serviceaccount=default:deployer");
-  const spec = { folder, serviceAccountName: "deployer", intervalSeconds: 5 };
-  const source = { apiVersion: "bramble.io/v1", kind: "ManifestSource", metadata: { name: "home" }, spec };
-  await lab.kubectl(["apply", "-f", "-"], JSON.stringify(source));
+it("says how to save what a service without claims has written", { timeout: 600_000 }, async () => {
+  const folder = join(scratch, "wiki");
+  changeFiles(folder, { "compose.yaml": `services: {wiki: ${service("b2", "store:1")}}` });
+  // Without the project's label, the leader gives the pod no claims.
+  const manifests = await runTool([brambleProgram, "convert", "-n", "default", "-f", folder]);
+  await lab.kubectl(["create", "-f", "-"], manifests.replaceAll("bramble.io/compose-project:", "project:"));
   await expect.poll(() => shell("wiki", "echo old >>/data/notes"), soon).toBe("");
   const before = await containers();
-  for (const board of boards) await lab.install(board, ownBuild);
+  await kubectl("label deployment wiki bramble.io/compose-project=default.wiki");
   await expect.poll(() => kubectl("describe pods"), soon).toContain("VOLUME /data is in no claim");
   const status = () => lab.on("b1")([brambleProgram, "status"]).catch(messageOf);
   await expect.poll(status, soon).toContain("has data that is lost when the pod is replaced");
   expect(await containers()).toBe(before);
-  expect(await kubectl("get deployment wiki -o jsonpath={.metadata.generation}")).toBe("1");
   await crash("wiki");
   expect(await notes("wiki")).toBe("1 seed old");
 
@@ -101,7 +90,7 @@ it("restarts nothing for the upgrade, and says how to save what a service has wr
   await kubectl("delete pods --all");
   await expect.poll(() => notes("wiki"), soon).toBe("1 seed");
   await bramble(`volume restore ${await kubectl("get pvc -o jsonpath={..metadata.name}")} ${archive}`);
-  changeFiles(folder, { "wiki/compose.yaml": `services: {wiki: ${service("b2", "store:2")}}` });
+  await kubectl("set image deployment/wiki wiki=store:2");
   await expect.poll(() => notes("wiki"), soon).toBe("2 seed old");
 });
 

@@ -71,7 +71,7 @@ export async function addLabUser(lab: Lab, namespace: string): Promise<LabUser> 
   };
 }
 
-function connect({ record }: Lab): ApiClient {
+export function connect({ record }: Lab): ApiClient {
   const { ca, cert, key } = administratorOf(record.name);
   const server = new URL(serverOf(boardNamed(record, "b1"))).host;
   return new ApiClient(new HttpsTransport({ server, caPem: `${ca}`, certificatePem: `${cert}`, keyPem: `${key}` }));

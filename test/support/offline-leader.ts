@@ -26,6 +26,7 @@ import type { ControllerExtension, LeaderContext } from "#controllers/controller
 import { makeControllers } from "#controllers/start-controllers.ts";
 import { builtInKinds } from "#daemon/lists/kinds.ts";
 import { volumeAdditions } from "#daemon/lists/volume-additions.ts";
+import { createFolderTakeover } from "#migrations/per-board-claims/folder-takeover.ts";
 import { schedulerController } from "#scheduler/scheduler.ts";
 import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
 import { SimulatedAuthority } from "#test/support/capabilities/ingress/leader/certificates/simulated-authority.ts";
@@ -52,7 +53,7 @@ export function offlineLeader(
   };
   const extensions: readonly (ControllerExtension & SchedulerExtension)[] = [
     rolloutsLeader(leader, createTheftFinder(leader.informers)),
-    composeLeader(leader),
+    composeLeader(leader, createFolderTakeover),
     composeNetworksLeader(leader),
     devicesLeader(leader),
     namesLeader(leader),

@@ -14,6 +14,8 @@ export type CauseReason =
   | "FieldUnknownOrDuplicate"
   | "FieldManagerConflict"
   | "DisruptionBudget"
+  | "PodSecurity"
+  | "QuotaExceeded"
   | "NamespaceTerminating";
 
 /** One thing that is wrong with an object, with the path of its field. */

@@ -13,7 +13,7 @@ import type { ApiObject } from "#api/meta/object-meta.ts";
 import { specReferences } from "#api/pod-references.ts";
 import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { allContainers, type CheckedPod, type Violation } from "#api/rules/pod-security/check.ts";
-import { podSecurityViolations, violationsText } from "#api/rules/pod-security/evaluate.ts";
+import { podSecurityViolations } from "#api/rules/pod-security/evaluate.ts";
 import { hasPodSecurityLevel } from "#api/rules/pod-security/namespace-policies.ts";
 import { digestTemplate } from "#api/rules/template-essence.ts";
 import { variantOfLabel } from "#api/rules/variant-label.ts";
@@ -22,7 +22,7 @@ import { objectKey } from "../storage/object-key.ts";
 import { readCollection } from "../storage/object-store.ts";
 import type { AdmissionContext, AdmissionRequest, Submitted, ValidatingStep } from "./admission.ts";
 import { hasRight } from "./has-right.ts";
-import { templateOf } from "./pod-security.ts";
+import { buildPodSecurityCause, templateOf } from "./pod-security.ts";
 import { refuseServedPorts } from "./service-addresses.ts";
 
 const valueKinds = ["ConfigMap", "Secret"];
@@ -129,6 +129,7 @@ function refuseViolations(
 ): void {
   if (violations.length === 0) return;
   const label = `bramble label namespace ${namespace} pod-security.kubernetes.io/enforce=privileged`;
-  const why = `${subject}violates PodSecurity "baseline:latest": ${violationsText(violations)}. Such a pod can reach its board, so it needs a role in the whole fleet. An administrator can allow it for every user of the namespace: ${label}`;
-  throw ApiError.forbidden(resource, name, why);
+  const cause = buildPodSecurityCause("baseline:latest", violations);
+  const why = `${subject}${cause.message}. Such a pod can reach its board, so it needs a role in the whole fleet. An administrator can allow it for every user of the namespace: ${label}`;
+  throw ApiError.forbidden(resource, name, why, [cause]);
 }

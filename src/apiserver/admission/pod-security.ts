@@ -2,6 +2,7 @@
  * Pod Security levels by namespace label. Pods that violate the `enforce` level are refused. Violations of `warn`
  * return a warning, also for workloads that would create such pods; violations of `audit` go to the audit log.
  */
+
 import { ApiError } from "#api/api-error.ts";
 import { isNamespace, isPod } from "#api/kinds/kind-guards.ts";
 import { namespaceResource } from "#api/kinds/namespace.ts";
@@ -9,7 +10,7 @@ import { podResource } from "#api/kinds/pod.ts";
 import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { isPlainObject } from "#api/meta/schema.ts";
-import type { CheckedPod } from "#api/rules/pod-security/check.ts";
+import type { CheckedPod, Violation } from "#api/rules/pod-security/check.ts";
 import {
   type PodSecurityPolicy,
   podSecurityViolations,
@@ -21,6 +22,7 @@ import {
   readPodSecurityPolicy,
   validatePodSecurityLabels,
 } from "#api/rules/pod-security/namespace-policies.ts";
+import type { Cause } from "#api/validation/cause.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { objectKey } from "../storage/object-key.ts";
 import { readCollection } from "../storage/object-store.ts";
@@ -49,9 +51,20 @@ async function checkPod(
   const level = policy("enforce");
   note("pod-security.kubernetes.io/enforce-policy", policyText(level));
   auditViolations(request, pod, policy("audit"));
-  const enforced = describeViolations(pod, level);
-  if (enforced !== undefined) throw ApiError.forbidden(resource, name, `violates PodSecurity ${enforced}`);
+  const violations = podSecurityViolations(pod, level);
+  if (violations.length > 0) {
+    const cause = buildPodSecurityCause(policyText(level), violations);
+    throw ApiError.forbidden(resource, name, cause.message, [cause]);
+  }
   warnOfViolations(request, pod, policy("warn"));
+}
+
+export function buildPodSecurityCause(policy: string, violations: readonly Violation[]): Cause {
+  return {
+    reason: "PodSecurity",
+    message: `violates PodSecurity "${policy}": ${violationsText(violations)}`,
+    field: "",
+  };
 }
 
 function warnOfViolations(request: Submitted, pod: CheckedPod, policy: PodSecurityPolicy): void {

@@ -41,7 +41,10 @@ export const chargeQuotas: ValidatingStep = async ({ fleet }, request) => {
   for (const { key, modRevision, object: quota } of await readCollection(fleet, resourceQuotaResource, namespace)) {
     if (!isQuota(quota)) continue;
     const charge = chargeQuota(quota, resource, object, oldObject, replaced);
-    if (charge.type === "refused") throw ApiError.forbidden(request.resource, name, charge.why);
+    if (charge.type === "refused")
+      throw ApiError.forbidden(request.resource, name, charge.why, [
+        { reason: "QuotaExceeded", message: charge.why, field: "" },
+      ]);
     if (charge.type === "unaffected") continue;
     const charged = { ...quota, status: { ...quota.status, used: charge.used } };
     compares.push({ key, modRevision });

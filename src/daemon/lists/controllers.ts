@@ -24,6 +24,7 @@ import { updatesLeader } from "#capabilities/updates/leader/updates-leader.ts";
 import { listVoters, upgradesLeader } from "#capabilities/upgrades/linux/upgrades-leader.ts";
 import { volumesLeader } from "#capabilities/volumes/leader/volumes-leader.ts";
 import type { ControllerExtension } from "#controllers/controller-extension.ts";
+import { createFolderTakeover } from "#migrations/per-board-claims/folder-takeover.ts";
 import type { Leader } from "#platform/board/leader.ts";
 import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
 import { volumeAdditions } from "./volume-additions.ts";
@@ -33,7 +34,7 @@ const openRegistryReader = createRegistryOpener(readBoardSecret);
 /** The leader's extensions. A pod that waits for several reasons shows the reason from the first in this list. */
 export const leaderExtensions: readonly ((leader: Leader) => ControllerExtension & SchedulerExtension)[] = [
   (leader) => rolloutsLeader(leader, createTheftFinder(leader.informers)),
-  composeLeader,
+  (leader) => composeLeader(leader, createFolderTakeover),
   composeNetworksLeader,
   devicesLeader,
   namesLeader,

@@ -24,12 +24,18 @@ export async function fillSources(fixture: FixtureFleet): Promise<void> {
   await fixture.create("/api/v1/namespaces/default/configmaps", { metadata, data: { COLOUR: "green" } });
   fixture.say({ about: "workload", namespace: "default", resource: "deployments", name: "greeter" }, sampleWorkload());
 
-  const addSource = async (name: string, condition: object, objects: readonly object[]) => {
+  const addSource = async (name: string, condition: object, objects: readonly object[], heldRevision?: string) => {
     const git = { url: `https://git.example.com/${name}/fleet.git`, path: "apps" };
     const source = await fixture.create(sourcesPath, { metadata: { name }, spec: { git, serviceAccountName: "git" } });
     const appliedTime = source.metadata.creationTimestamp;
     const conditions = [{ type: "Synced", observedGeneration: 1, lastTransitionTime: appliedTime, ...condition }];
-    await fixture.setStatus(`${sourcesPath}/${name}`, source, { revision, appliedTime, objects, conditions });
+    await fixture.setStatus(`${sourcesPath}/${name}`, source, {
+      revision,
+      appliedTime,
+      objects,
+      conditions,
+      heldRevision,
+    });
   };
   const place = { namespace: "default", name: "greeter" };
   await addSource("farm", { status: "True", reason: "Synced", message: "commit 3f9c21d07a is applied: 2 objects" }, [
@@ -38,7 +44,7 @@ export async function fillSources(fixture: FixtureFleet): Promise<void> {
   ]);
   const message =
     "commit 77aa0b12cd is not applied, because its recent history lacks the applied commit 3f9c21d07a, as after a forced push. Restore the branch, or accept the commit: bramble annotate -n default manifestsource shop --overwrite bramble.io/accept=77aa0b12cd";
-  await addSource("shop", { status: "False", reason: "Rewritten", message }, []);
+  await addSource("shop", { status: "False", reason: "Rewritten", message }, [], "77aa0b12cd");
 }
 
 /** The editor's draft outlives the page, so the mistake may be there already. */

@@ -2,11 +2,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
+import { formApplications } from "#migrations/steps/form-applications.ts";
 import { busyboxFiles, ownArchitecture, writeImage } from "#scripts/write-image.ts";
-import { readEarlierFormObjects } from "#test/support/capabilities/deploy/earlier-form-objects.ts";
+import { readFormObjects } from "#test/support/form-objects.ts";
 import { podsOn } from "../fleet-view.ts";
 import type { Lab } from "../lab.ts";
 import { boardNamed } from "../lab-record.ts";
+import { connect } from "../lab-user.ts";
 import type { Owner } from "./owner.ts";
 
 const name = "front-door";
@@ -22,12 +24,13 @@ async function deployEarlierDiary(lab: Lab): Promise<void> {
   await writeImage(path, { name: "example/diary:1", architecture: ownArchitecture, createdBy: "diary", files, config });
   await lab.load(path);
   await rm(folder, { recursive: true });
-  const items = readEarlierFormObjects("diary");
+  const items = readFormObjects("diary");
   const { template } = items.at(-1).spec;
   template.metadata.annotations = undefined;
   Object.assign(template.spec, { nodeSelector: undefined, terminationGracePeriodSeconds: 1 });
   Object.assign(template.spec.containers[0], { args: undefined, resources: undefined });
   await lab.kubectl(["create", "-f", "-"], JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+  await formApplications.migrateState(connect(lab));
 }
 
 export function describeDeployTasks(getOwner: () => Owner): void {

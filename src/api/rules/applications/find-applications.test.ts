@@ -107,12 +107,6 @@ describe("findApplications", () => {
     ];
     expect(summarize(objects)).toEqual([["statefulsets:db", "StatefulSet/db", "PersistentVolumeClaim/data-db-0"]]);
   });
-
-  test("finds the objects of the released form by their labels", () => {
-    const marks = { labels: { app: "notes", "app.kubernetes.io/managed-by": "bramble-dashboard" } };
-    const objects = [workload("notes", {}, marks), object("Secret", "notes", {}, marks)];
-    expect(findApplications(objects)).toMatchObject([{ name: "notes", isFromForm: true, parts: [objects[1]] }]);
-  });
 });
 
 test("tells two applications of one name apart by their types", () => {

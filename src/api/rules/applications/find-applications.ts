@@ -9,7 +9,6 @@ import {
   findGroup,
   workloadResourceNames,
 } from "./application-ref.ts";
-import { readEarlierFormName } from "./earlier-form.ts";
 import { findPodTemplate, matchReadObjects, readIngressUses, scalesWorkload, selectsPods } from "./object-uses.ts";
 
 export interface Application extends ApplicationRef {
@@ -19,8 +18,6 @@ export interface Application extends ApplicationRef {
   readonly parts: readonly PlainObject[];
   /** The objects that it has made or uses, but that also belong to these others. */
   readonly shared: readonly { readonly object: PlainObject; readonly users: readonly string[] }[];
-  /** Whether the dashboard's form of release 0.7.0 or earlier has made it, which wrote no Compose file. */
-  readonly isFromForm: boolean;
 }
 
 /** An application, or something else that uses objects, such as a pod without a workload. */
@@ -56,9 +53,6 @@ function findInNamespace(namespace: string, all: readonly PlainObject[]): Applic
       shared: rest
         .map((object) => ({ object, users: [...new Set(listOthers(object).map((each) => each.ref.name))] }))
         .filter(({ users }) => users.length > 0),
-      isFromForm: workloads.some(
-        (workload) => readEarlierFormName(workload) === ref.name && !findGroup(workload.metadata),
-      ),
     };
   });
 }
@@ -69,7 +63,7 @@ function isUser({ ref }: User, key: string): boolean {
 
 /** Returns the maker and the users of each object. */
 function findUsers(namespace: string, objects: readonly PlainObject[]): ReadonlyMap<PlainObject, readonly User[]> {
-  const users = new Map(objects.map((object) => [object, findMakers(namespace, object, objects)]));
+  const users = new Map(objects.map((object) => [object, findMakers(namespace, object)]));
   const add = (object: PlainObject, added: readonly User[] = []) => users.get(object)?.push(...added);
   const listKind = (kind: string) => objects.filter((object) => object.kind === kind);
   for (const runner of objects) {
@@ -97,7 +91,7 @@ function findUsers(namespace: string, objects: readonly PlainObject[]): Readonly
 }
 
 /** Returns a list with the application that an object is or has the labels of, or an empty one. */
-function findMakers(namespace: string, object: PlainObject, objects: readonly PlainObject[]): User[] {
+function findMakers(namespace: string, object: PlainObject): User[] {
   const { kind, metadata } = object;
   if (kind === "Pod" || kind === "ReplicaSet") return [toStranger(namespace, object)];
   const application = findGroup(metadata);
@@ -105,9 +99,7 @@ function findMakers(namespace: string, object: PlainObject, objects: readonly Pl
     const entry = { namespace, resource: toResource(kind), name: metadata.name ?? "", application };
     return [{ ref: applicationOfWorkload(entry), isApplication: true }];
   }
-  const name = readEarlierFormName(object);
-  const workload = name && objects.find((each) => isWorkload(each) && readEarlierFormName(each) === name);
-  return workload ? findMakers(namespace, workload, objects) : [];
+  return [];
 }
 
 function toStranger(namespace: string, { kind, metadata }: PlainObject): User {

@@ -58,7 +58,7 @@ function mountsBoardPath(workload: PlainObject): boolean {
 function findReasonToKeep(object: PlainObject, application: ReadApplication, context: RemovalContext) {
   const { kind, metadata } = object;
   const { readers, owned } = context;
-  const isMade = findGroup(metadata)?.name === application.name || isMadeByForm(object, application);
+  const isMade = findGroup(metadata)?.name === application.name;
   if (owned.has(object)) return owned.get(object);
   if (isMarkedToKeep(object)) return "it is marked to be kept";
   const isExternal = metadata.annotations?.[externalAnnotation] && !isBoardClaim(metadata.name);
@@ -73,10 +73,6 @@ function findReasonToKeep(object: PlainObject, application: ReadApplication, con
   // The fleet's own settings, such as a BackupSchedule, name the Secrets of this namespace.
   const isUnknown = readers === undefined || metadata.namespace === "kube-system";
   return isUnknown ? "it is not known whether something else uses it" : undefined;
-}
-
-function isMadeByForm({ metadata }: PlainObject, { isFromForm, name }: ReadApplication): boolean {
-  return isFromForm && metadata.labels?.["app"] === name;
 }
 
 export function isVariantOf({ kind, metadata }: PlainObject, base: PlainObject): boolean {

@@ -127,7 +127,7 @@ describe("the table of results", () => {
       "BOARD   STATE            NEXT                TIME                RESULT      TOOK   END OF LOG
       pi-2    Failed           2027-03-07 06:00    06:00               Failed      9s     exit code 1: <img src=x>  ]0;title 2J no water
                                                    2027-03-05 06:00    Succeeded   9s     watered on day 5
-      pi-5    Unable           -                   -                   no run      -
+      pi-5    Refused          -                   -                   no run      -
       pi-3    Ready, offline   ~2027-03-07 06:00   ~2027-03-04 06:00   Succeeded   9s     watered on day 4
       pi-4    Ready, offline   -                   -                   unknown     -
       pi-1    Ready            2027-03-07 06:00    06:00               Succeeded   9s     watered on day 6
@@ -135,7 +135,7 @@ describe("the table of results", () => {
                                                    2027-03-04 06:00    Succeeded   9s     watered on day 4
                                                    2027-03-01 06:00    Missed 3    -      the board was off
 
-      pi-5: its release has no BoardJobs: upgrade it
+      pi-5: the namespace's quota has no room for its run
       pi-3: offline; later runs are handed in at the return
       pi-3: the date is not sure, so times are estimates
       pi-4: offline; the runs are unknown until the return

@@ -31,7 +31,7 @@ export function followBoardJob(session: ObjectSession): (object: PlainObject) =>
     if (pending.length === boards.length || pending.some(({ isOnline }) => isOnline)) return false;
     // The table may be newer than the object, so the verdict waits for the object.
     if (pending.length !== listBoardsIn(status, ...open).length) return false;
-    const left = [...failed, ...listBoardsIn(status, "Unable", "Refused")];
+    const left = [...failed, ...listBoardsIn(status, "Refused")];
     if (left.length > 0) throw explainFailure(job, left);
 
     const names = formatBoardNames(pending.map(({ board }) => board));

@@ -44,7 +44,6 @@ export const orderSchema = define(
 export type BoardJobOrder = z.infer<typeof orderSchema>;
 
 /**
- * - `Unable`: the board's release is too old.
  * - `Refused`: the namespace's quota has no room for its pod.
  * - `Unaware`: it has not confirmed the present order, and follows an earlier one if it has one.
  * - `Held`: its stage has not begun.
@@ -54,24 +53,17 @@ export type BoardJobOrder = z.infer<typeof orderSchema>;
  * - `Failed`: its last run has failed, timed out or was interrupted.
  * - `Missed`: its last run was not started.
  */
-export const boardStates = [
-  "Failed",
-  "Missed",
-  "Unable",
-  "Refused",
-  "Waiting",
-  "Unaware",
-  "Held",
-  "Ready",
-  "Succeeded",
-] as const;
+export const boardStates = ["Failed", "Missed", "Refused", "Waiting", "Unaware", "Held", "Ready", "Succeeded"] as const;
 export type BoardState = (typeof boardStates)[number];
 
 const boardGroupSchema = define(
   `${prefix}.BoardJobGroup`,
   "Boards that have the same state for the same cause.",
-  { state: oneOf(boardStates), message: text, names },
-  { message: "The cause. It has no output of pods." },
+  { state: oneOf(boardStates), message: text, isOverdue: flag, names },
+  {
+    message: "The cause. It has no output of pods.",
+    isOverdue: "The state is the leader's verdict: the boards had not taken the job by its starting deadline.",
+  },
 );
 export type BoardGroup = z.infer<typeof boardGroupSchema>;
 
@@ -124,7 +116,7 @@ export function listBoardsIn({ boards = [] }: BoardJobStatus, ...states: readonl
 /** The boards whose slices have the order. */
 export function listOrderedBoards({ order, boards = [] }: BoardJobStatus): string[] {
   if (order === undefined) return [];
-  return boards.flatMap(({ state, names }) => (state === "Unable" || state === "Refused" ? [] : names));
+  return boards.flatMap(({ state, names }) => (state === "Refused" ? [] : names));
 }
 
 /** The boards that may start further runs unless they hear of a change. */

@@ -9,7 +9,6 @@ import type { RunRow } from "./run-table.ts";
 const ranks: Readonly<Record<BoardState, number>> = {
   Failed: 0,
   Missed: 1,
-  Unable: 2,
   Refused: 3,
   Waiting: 4,
   Unaware: 5,
@@ -57,7 +56,7 @@ export function listRowNotes(row: RunRow): string[] {
 
 /** Whether the board may have runs of which the table has none. */
 export function isRunUnknown({ state, report }: RunRow): boolean {
-  return report === undefined && state !== "Unable" && state !== "Refused" && state !== "Held";
+  return report === undefined && state !== "Refused" && state !== "Held";
 }
 
 /** Such as `Failed`, `Timed out` or `Missed 3`. */

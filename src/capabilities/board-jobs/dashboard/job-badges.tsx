@@ -17,7 +17,6 @@ const tones: Readonly<Record<BoardJobPhase | BoardState | Outcome, Tone>> = {
   Halted: "warning",
   Missed: "warning",
   Suspended: "warning",
-  Unable: "warning",
   Waiting: "warning",
   Failed: "bad",
   Interrupted: "bad",

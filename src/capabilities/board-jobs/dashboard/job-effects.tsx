@@ -9,12 +9,11 @@ import { seenNamespaces } from "#dashboard/store.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
 import { jobsRoute, listJobs } from "./job-requests.ts";
 
-/** Roles and voters of earlier releases lack the kind. */
-const unlessLacking = ignoreStatus(httpStatus.forbidden, httpStatus.notFound);
+const unlessForbidden = ignoreStatus(httpStatus.forbidden);
 
 export function JobEffects({ changes }: { readonly changes: readonly LabelChange[] }) {
   const namespaces = seenNamespaces.value;
-  const { value = [], trouble } = useAnswer((api) => listJobs(api, namespaces).catch(unlessLacking), `${namespaces}`);
+  const { value = [], trouble } = useAnswer((api) => listJobs(api, namespaces).catch(unlessForbidden), `${namespaces}`);
   if (trouble !== undefined) return <li>The effects on board jobs are unknown: {trouble}</li>;
   return (
     <>

@@ -3,14 +3,17 @@ import { parseTime } from "#api/meta/time.ts";
 import type { BoardGroup, BoardJobOrder } from "../contract/board-job-status.ts";
 import type { JobReport, Run } from "../contract/run.ts";
 
-export type Standing = Pick<BoardGroup, "state" | "message">;
+export type Standing = Pick<BoardGroup, "state" | "message" | "isOverdue">;
 
-export const unable: Standing = { state: "Unable", message: "its release has no BoardJobs: upgrade it" };
 const unaware: Standing = { state: "Unaware" };
 const ready: Standing = { state: "Ready" };
 const held: Standing = { state: "Held" };
 /** The leader's own verdict, which follows its clock. */
-const expired: Standing = { state: "Missed", message: "it had not taken the job by its starting deadline" };
+const expired: Standing = {
+  state: "Missed",
+  message: "it had not taken the job by its starting deadline",
+  isOverdue: true,
+};
 /** A run that starts later than this was made up. */
 const punctualMsMax = 10_000;
 
@@ -70,13 +73,13 @@ function readProgress(order: BoardJobOrder, { revision, obstacle }: JobReport): 
 /** Without a report, as after a restart of the voters, the last known state stands until the order changes. */
 function recall(order: BoardJobOrder, { before, orderBefore }: BoardFacts): Standing {
   if (before === undefined || orderBefore?.revision !== order.revision) return unaware;
-  const isOfBoard = !["Unable", "Refused", "Unaware"].includes(before.state) && before.message !== expired.message;
+  const isOfBoard = !["Refused", "Unaware"].includes(before.state) && !before.isOverdue;
   return isOfBoard ? before : unaware;
 }
 
 /** Whether a board has a result for a job without a schedule. */
-function hasEnded({ state, message }: Standing): boolean {
-  return state === "Succeeded" || state === "Failed" || (state === "Missed" && message !== expired.message);
+function hasEnded({ state, isOverdue }: Standing): boolean {
+  return state === "Succeeded" || state === "Failed" || (state === "Missed" && !isOverdue);
 }
 
 function describeTrouble({ outcome, message }: Run): Standing {

@@ -1,6 +1,5 @@
 /** Computes the status of a BoardJob: its order, the boards that get it, and how they stand. Pure. */
 import { timeZoneAnnotation } from "#api/board-labels.ts";
-import { lacksFeature } from "#api/declared-features.ts";
 import { isNodeReady, type Node } from "#api/kinds/node.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import type { ResourceQuota } from "#api/kinds/resource-quota.ts";
@@ -29,7 +28,7 @@ import {
   listOrderedBoards,
 } from "../contract/board-job-status.ts";
 import type { JobReport } from "../contract/run.ts";
-import { judgeBoard, type Standing, unable } from "./board-states.ts";
+import { judgeBoard, type Standing } from "./board-states.ts";
 import { planOrder, suspendOrder } from "./plan-order.ts";
 import { selectBoards } from "./select-boards.ts";
 
@@ -130,7 +129,6 @@ function planWith(
     const released = stages && new Set(stages.flatMap((stage) => stage.boards));
     const judge = (node: Node): Standing => {
       const { name } = node.metadata;
-      if (lacksFeature(node, "BoardJobs")) return unable;
       const facts = { report: view.reportOf(name), before: before.get(name), orderBefore, isExpired };
       const isHeld = released?.has(name) === false;
       return excluded.get(name) ?? judgeBoard(order, { ...facts, isHeld, isOnline: isNodeReady(node) });
@@ -169,7 +167,7 @@ function stageBoards(
   const settings = readRolloutSettings(job, findPolicy);
   const { switch: windows, timeZone } = settings.hours ?? {};
   const boards = Array.from(standings).flatMap(([node, { state }]) => {
-    if (state === "Unable" || state === "Refused") return [];
+    if (state === "Refused") return [];
     const { name, annotations } = node.metadata;
     const zone = timeZone ?? annotations?.[timeZoneAnnotation] ?? "UTC";
     const isOpen = windows === undefined || isWithinHours(windows, findTimeZone(zone) ?? "UTC", nowMs);
@@ -189,9 +187,14 @@ function stageBoards(
 
 function groupBoards(standings: ReadonlyMap<Node, Standing>): BoardGroup[] {
   const groups = new Map<string, BoardGroup>();
-  for (const [{ metadata }, { state, message: own }] of standings) {
-    const message = groups.size < messagesMax || groups.has(`${state} ${own}`) ? own : undefined;
-    const group = groups.get(`${state} ${message}`) ?? { state, ...(message !== undefined && { message }), names: [] };
+  for (const [{ metadata }, { state, message: own, isOverdue }] of standings) {
+    const message = isOverdue || groups.size < messagesMax || groups.has(`${state} ${own}`) ? own : undefined;
+    const group = groups.get(`${state} ${message}`) ?? {
+      state,
+      ...(message !== undefined && { message }),
+      ...(isOverdue && { isOverdue }),
+      names: [],
+    };
     group.names.push(metadata.name);
     groups.set(`${state} ${message}`, group);
   }
@@ -214,7 +217,7 @@ function choosePhase(
   const open = isEmpty ? "no board is selected" : unaware.length > 0 ? `not confirmed yet by ${names}` : undefined;
   if (schedule !== undefined) return { phase: "Scheduled", message: open };
   const owing = listBoardsIn(status, "Held", "Ready", "Unaware", "Waiting");
-  const excluded = listBoardsIn(status, "Unable", "Refused");
+  const excluded = listBoardsIn(status, "Refused");
   const isOver = owing.length === 0 && (isExpired || (!isEmpty && excluded.length === 0));
   if (isOver) {
     const hasSucceeded = !isEmpty && status.boards?.every(({ state }) => state === "Succeeded");

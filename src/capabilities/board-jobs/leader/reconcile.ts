@@ -1,7 +1,6 @@
 /** Passes each BoardJob's pod through admission, and writes its status. */
 
 import { ApiError } from "#api/api-error.ts";
-import { lacksFeature } from "#api/declared-features.ts";
 import {
   mutatingAdmissionPolicyBindingResource,
   mutatingAdmissionPolicyResource,
@@ -180,7 +179,5 @@ function hasNewSpec<T extends ApiObject & { readonly spec: unknown }>(change: Ch
 }
 
 function concernsJobs(change: Change<Node>): boolean {
-  if (change.type !== "updated") return true;
-  const { old, object } = change;
-  return affectsPlacement(old, object) || lacksFeature(old, "BoardJobs") !== lacksFeature(object, "BoardJobs");
+  return change.type !== "updated" || affectsPlacement(change.old, change.object);
 }

@@ -21,7 +21,7 @@ const oneOf = <const Choices extends readonly string[]>(choices: Choices) =>
 /**
  * - `GoneBack`: it has tried the change and undone it. It tries again only for a higher `spec.attempt`.
  * - `Conflict`: another BoardSettings sets one of the same things differently. Neither changes this board.
- * - `Unable`: its system or its release lacks the means. It neither passes nor holds a stage.
+ * - `Unable`: its system lacks the means. It neither passes nor holds a stage.
  * - `Changed`: it had the settings, and somebody has changed one on the board. A higher `spec.attempt` sets it again.
  * - `OnTrial`: it has made the change, and goes back unless that works.
  * - `AwaitingReboot`: the change takes effect with a reboot, which has been ordered.

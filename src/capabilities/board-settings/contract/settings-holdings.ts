@@ -1,5 +1,3 @@
-/** The Wi-Fi passwords that a stolen board had. */
-import { ApiError } from "#api/api-error.ts";
 import { type HoldingFinder, secretHolding } from "#capabilities/theft/contract/holding.ts";
 import { boardSettingsResource } from "./board-settings.ts";
 import { settingsReportOf } from "./order.ts";
@@ -10,11 +8,7 @@ const advice = "Give the other boards a new password with `upcoming: true`, then
 export const settingsHoldings: HoldingFinder = {
   subject: "Wi-Fi passwords of BoardSettings",
   async find({ name: board, node, list }) {
-    const objects = await list(boardSettingsResource).catch((error: unknown) => {
-      // A voter of an earlier release does not have the kind.
-      if (error instanceof ApiError && error.code === 404) return [];
-      throw error;
-    });
+    const objects = await list(boardSettingsResource);
     const selecting = objects.filter(({ status }) => status.boards?.some(({ names }) => names.includes(board)));
     // A board keeps its networks when an object no longer selects it, or is deleted.
     const reported = (node && settingsReportOf(node).secrets) ?? [];

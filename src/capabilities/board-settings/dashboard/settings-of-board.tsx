@@ -1,6 +1,5 @@
 /** The BoardSettings of one board, and those that new labels would give it. Users who may not list them see nothing. */
 import { type Labels, matchesLabelSelector } from "#api/selectors/label-selector.ts";
-import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import type { KubeApi } from "#dashboard/link/kube-api.ts";
 import { ColumnHeads } from "#dashboard/parts/column-heads.tsx";
 import { Badge } from "#dashboard/parts/figures.tsx";
@@ -15,10 +14,9 @@ import { fetchAllSettings, settingsAction, settingsRoute } from "./settings-requ
 
 const everyMs = 10_000;
 
-/** Voters of earlier releases lack the kind. */
 async function fetchVisible(api: KubeApi) {
   if (!(await api.isAllowed(settingsAction("list")))) return undefined;
-  return fetchAllSettings(api).catch(ignoreStatus(httpStatus.notFound));
+  return fetchAllSettings(api);
 }
 
 export function SettingsOfBoard({ board: { node } }: { readonly board: { readonly node: string } }) {

@@ -1,5 +1,4 @@
 /** Decides how one board stands with one BoardSettings, from its answer and the other objects. Pure. */
-import { firstReleases, lacksFeature } from "#api/declared-features.ts";
 import type { Node } from "#api/kinds/node.ts";
 import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
 import { nodeReadiness } from "#capabilities/upgrades/contract/fleet-state.ts";
@@ -41,11 +40,6 @@ export function judgeBoard(
   node: Node,
   objects: readonly BoardSettings[],
 ): Standing {
-  if (lacksFeature(node, "BoardSettings"))
-    return {
-      state: "Unable",
-      message: `it needs a newer release: upgrade it to ${firstReleases.BoardSettings} or later`,
-    };
   const { metadata, spec } = object;
   const answer = settingsReportOf(node).answers.find((each) => each.uid === metadata.uid && each.version === version);
   const { state, reason, message } = answer ?? {};

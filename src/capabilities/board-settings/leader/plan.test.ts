@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { ownFeatures } from "#api/declared-features.ts";
 import { secretResource } from "#api/kinds/secret.ts";
 import { makeNode } from "#test/support/client/objects.ts";
 import { type BoardSettings, boardSettingsResource } from "../contract/board-settings.ts";
@@ -31,7 +30,6 @@ function makeFleet(names: string, ...specs: object[]) {
   const fleet = {
     states: {} as Record<string, SettingsAnswer["state"]>,
     away: [] as string[],
-    old: [] as string[],
     silent: [] as string[],
     restarting: [] as string[],
     steadyMs: 0,
@@ -47,12 +45,11 @@ function makeFleet(names: string, ...specs: object[]) {
           return { uid, version, attempt: 0, state: fleet.states[name] ?? "Ready", bootID: "first" };
         });
         const conditions = [{ type: "Ready", status: fleet.away.includes(name) ? "Unknown" : "True" }];
-        const declaredFeatures = fleet.old.includes(name) ? ["Upgrades"] : ownFeatures;
         const metadata = {
           labels: { name },
           annotations: fleet.silent.includes(name) ? {} : settingsReport.entry({ answers }),
         };
-        return makeNode(name, { metadata, status: { conditions, declaredFeatures, nodeInfo: { bootID } } });
+        return makeNode(name, { metadata, status: { conditions, nodeInfo: { bootID } } });
       }),
     /** Plans twice, as the leader does after its own write. Returns the first object's status. */
     plan() {
@@ -132,9 +129,9 @@ describe("turns", () => {
     expect(fleet.plan().message).toContain("owed on a: it has not returned");
   });
 
-  it("pass boards that are away, unable, busy or too old", () => {
+  it("pass boards that are away, unable or busy", () => {
     const fleet = makeFleet("a b c d e v1", metered);
-    Object.assign(fleet, { away: ["a"], states: { b: "Unable", c: "Busy" }, old: ["d"] });
+    Object.assign(fleet, { away: ["a"], states: { b: "Unable", c: "Busy", d: "Unable" } });
     expect(fleet.finish()).toEqual(["e", "v1"]);
     expect([listBoardsIn(fleet.plan(), "Owed"), listBoardsIn(fleet.plan(), "Unable")]).toEqual([["a"], ["b", "d"]]);
   });

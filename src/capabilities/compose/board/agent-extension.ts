@@ -5,8 +5,8 @@ import type { AgentExtension, ExtensionHost } from "#agent/extension.ts";
 import type { ChangedMounts, StartingContainer } from "#agent/pod/pod-hooks.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { findCondition } from "#api/meta/condition.ts";
-import { readEarlierFormName } from "#api/rules/applications/earlier-form.ts";
 import { ownValue } from "#lib/own-value.ts";
+import { readFormName } from "#migrations/contract/form-labels.ts";
 import {
   copyAnnotation,
   engineSettingsKey,
@@ -61,7 +61,7 @@ export function composeExtension(host: ExtensionHost): AgentExtension {
       return addDockerDefaults(pod, container, { ...additions, user });
     },
     async podObserved(pod, observed) {
-      if (!hasAnnotation(pod, imageVolumesAnnotation) && readEarlierFormName(pod) === undefined) return;
+      if (!hasAnnotation(pod, imageVolumesAnnotation) && readFormName(pod) === undefined) return;
       const volumes = unkept.getOrInsertComputed(observed.uid, () => new UnkeptVolumes());
       await volumes.update(pod, observed, runtime);
     },

@@ -64,7 +64,7 @@ export async function imageVolumeMounts(
   const mounts: RuntimeMount[] = [];
   for (const path of paths) {
     const source = hostDirectoryForPath(path);
-    // A container started by an earlier release has its data in an engine volume, which is removed with it.
+    // A container that was started without this mount has its data in an engine volume, which is removed with it.
     const files = () =>
       previous === undefined
         ? volumeImageSource(pod, context, signal).files(image.id, volumeNameForPath(path), path)

@@ -255,17 +255,6 @@ it("says where the data of an image's VOLUME stays when its service is renamed, 
   }
 });
 
-it("warns of a board that would start a VPN's client at once, and refuses that with such a voter", async () => {
-  const status = { nodeInfo: { kubeletVersion: "v1.34.0+bramble.0.6.0" } };
-  const client = "  app: {image: a, network_mode: service:vpn, depends_on: {vpn: {condition: service_healthy}}}\n";
-  changeFiles(home, file("  vpn: {image: a}\n", client));
-  await fleet.send("POST", "/api/v1/nodes", { metadata: { name: "b2" }, status });
-  expect(await bramble("apply")).toMatchObject({ code: 0, err: expect.stringContaining("also before a VPN is up") });
-  await bramble("delete --wait=false");
-  await fleet.send("POST", "/api/v1/nodes", { metadata: { name: "b1" }, status });
-  expect(await bramble("apply")).toMatchObject({ code: 1, err: expect.stringContaining("first upgrade b1") });
-});
-
 it("starts an ended server again, but neither a finished script nor anything in a dry run", async () => {
   changeFiles(home, file(web, "  seed: {image: seed}\n"));
   await bramble("apply");

@@ -56,6 +56,24 @@ export function annotationItems({ annotations }: Annotated, key: string): readon
   return (ownValue(annotations, key) ?? "").split(",").flatMap((item) => item.trim() || []);
 }
 
+/** One item of `startsAfterAnnotation`. */
+export interface StartDependency {
+  /** `app`, or `app/container` for the completion of one container. */
+  readonly name: string;
+  readonly app: string;
+  readonly container: string | undefined;
+  /** As it is written, so it may be invalid. */
+  readonly state: string;
+}
+
+export function readStartDependencies(pod: Annotated): readonly StartDependency[] {
+  return annotationItems(pod, startsAfterAnnotation).map((item) => {
+    const [name = "", state = "started"] = item.split("=");
+    const [app = "", container] = name.split("/");
+    return { name, app, container, state };
+  });
+}
+
 /** The maximum number of aliases, because each one repeats all of the Service's addresses in DNS. */
 const aliasesMax = 32;
 

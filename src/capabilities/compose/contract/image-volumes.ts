@@ -100,7 +100,7 @@ export function dataLossCondition({ metadata }: Pod, unkept: readonly ImageVolum
     return { ...condition, reason: "PodsOverlap", message };
   }
   const save = `bramble exec -n ${metadata.namespace} ${metadata.name} -c ${first.container} -- tar -C ${quote(toOneLine(first.path, 200))} -cf - . >data.tar`;
-  // A pod without the annotation is from the earlier form. Its application gets claims with its first edit.
+  // A pod without the annotation has a template that no apply has written. It gets claims with the first edit.
   const next = mode === undefined ? "" : "; the next pod gets an empty claim";
   const step = mode === undefined ? "choose Edit and Save on the application's page" : "delete the pod";
   const message = `${loss}${next}. To keep the data, save it with \`${save}\`, ${step}, and fill the new claim with \`bramble volume restore\``;

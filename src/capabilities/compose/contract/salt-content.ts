@@ -20,14 +20,6 @@ const templateSchema = z.looseObject({
 });
 const specSchema = z.looseObject({ template: templateSchema });
 
-export function isSaltedTemplate(template: unknown): boolean {
-  return templateSchema.safeParse(template).data?.metadata.annotations[contentAnnotation].length === saltedLength;
-}
-
-export function isSaltedWorkload(object: PlainObject): boolean {
-  return isSaltedTemplate(specSchema.safeParse(object["spec"]).data?.template);
-}
-
 /** The hash of a workload's Secrets and built image, if it has any. */
 export function readContentHash(workload: object): string | undefined {
   const spec = "spec" in workload ? specSchema.safeParse(workload.spec).data : undefined;

@@ -14,7 +14,7 @@ import { type DataWorkload, isClaimObject, parseWorkloads, readProjectLabel, ren
 const convertedNameAnnotation = "bramble.io/compose-claim";
 /** On a claim: the `name:` of its volume, by which other projects share it. */
 export const sharedNameAnnotation = "bramble.io/compose-volume";
-/** On a workload: the claims that it uses as `external`. On a claim: `true` if its volume is `external`. */
+/** On a workload: the claims that it uses as `external`. On a claim: `true` if its volume is `external`, or else empty. */
 export const externalAnnotation = "bramble.io/compose-external";
 
 export interface SharedVolume {
@@ -40,8 +40,6 @@ export interface Neighbours {
   mayTakeOver(workload: DataWorkload): boolean;
   /** Whether a live object may be replaced although it is not the project's, because the same source has applied it. */
   mayReplace?(object: PlainObject): boolean;
-  /** Whether a live object becomes the project's, with the claims that it uses, although no Compose file has made it. */
-  isAdopted?(object: PlainObject): boolean;
 }
 
 export interface Finding {
@@ -94,7 +92,7 @@ const renameRemedy = "rename it in one of them, or give each project a namespace
 const kindAndName = ({ kind, metadata }: PlainObject) => `${kind} ${metadata.name}`;
 
 /** Finds a live object that the project would overwrite, although a person or another project has created it. */
-function findForeignObject(project: ProjectObjects, { live, mayReplace, isAdopted }: Neighbours) {
+function findForeignObject(project: ProjectObjects, { live, mayReplace }: Neighbours) {
   const services = parseWorkloads(project.objects).map(({ service }) => service);
   // The objects of a renamed project come along with its services.
   const renamed = parseWorkloads(live).flatMap((each) => (services.includes(each.service) ? [each.project] : []));
@@ -102,7 +100,6 @@ function findForeignObject(project: ProjectObjects, { live, mayReplace, isAdopte
   for (const object of project.objects) {
     const twin = existing.get(kindAndName(object));
     if (twin === undefined || object.kind === "Namespace" || isClaimObject(object) || mayReplace?.(twin)) continue;
-    if (isAdopted?.(twin)) continue;
     const other = readProjectLabel(twin);
     if (other === undefined) {
       const text = `the ${kindAndName(object)} exists already, and does not come from a Compose file: delete it, use another name in the file, or give the project a namespace of its own`;
@@ -153,12 +150,11 @@ export function separateProject(project: ProjectObjects, neighbours: Neighbours)
   return { objects, renamed, findings };
 }
 
-function buildSeparationContext(project: ProjectObjects, { live, earlier, isAdopted }: Neighbours): SeparationContext {
+function buildSeparationContext(project: ProjectObjects, { live, earlier }: Neighbours): SeparationContext {
   const services = new Set(parseWorkloads(project.objects).map(({ service }) => service));
   const coming = parseWorkloads(earlier);
   const running = parseWorkloads(live).filter(({ service }) => !coming.some((each) => each.service === service));
-  const isOwn = (each: DataWorkload) =>
-    each.project === project.key || services.has(each.service) || isAdopted?.(each.object) === true;
+  const isOwn = (each: DataWorkload) => each.project === project.key || services.has(each.service);
   const claims = new Map([...live, ...earlier].filter(isClaimObject).map((claim) => [claim.metadata.name, claim]));
   const others = [...coming, ...running.filter((each) => !isOwn(each))];
   return { project, claims: [...claims.values()], own: running.filter(isOwn), others };
@@ -201,7 +197,7 @@ function findExistingClaim(name: string, { project, claims, own, others }: Separ
     workloadsUsing(called, others).length === 0;
   const isOwn = (claim: PlainObject) => isNamed(claim) && readProjectLabel(claim) === project.key;
   return (
-    // Prefer the renamed claim, even if a leader of an earlier release has reverted to the shared name.
+    // Prefer the renamed claim, even if the services have used the one with the plain name meanwhile.
     claims.find((claim) => isOwn(claim) && claim.metadata.name !== name) ??
     claims.find(
       (claim) => (isNamed(claim) || isShared(claim)) && workloadsUsing(claim.metadata.name, own).length > 0,
@@ -251,9 +247,9 @@ function sharesByAccident({ project, object }: DataWorkload, claim: string): boo
   return project !== undefined && !listExternalClaims(object).includes(claim);
 }
 
-/** Lists the claims that the workload uses as `external`. Release 0.9.0 wrote the path of a global service's folder. */
+/** Lists the claims that the workload uses as `external`. */
 export function listExternalClaims({ metadata }: { readonly metadata: Annotated }): readonly string[] {
-  return annotationItems(metadata, externalAnnotation).map((item) => item.slice(item.lastIndexOf("/") + 1));
+  return annotationItems(metadata, externalAnnotation);
 }
 
 /** Chooses the name of a global service's volume, which has one claim on each board. */
@@ -274,7 +270,6 @@ function choosePerBoardVolume(name: string, { project, claims, own, others }: Se
 function claimWithName(claim: PlainObject, name: string, shared: SharedVolume | undefined): PlainObject {
   const annotations = {
     ...claim.metadata.annotations,
-    ...(shared?.isExternal === true && { [externalAnnotation]: "true" }),
     ...(name !== claim.metadata.name && { [convertedNameAnnotation]: claim.metadata.name ?? "" }),
     ...(shared?.isExternal === false && { [sharedNameAnnotation]: shared.name }),
   };

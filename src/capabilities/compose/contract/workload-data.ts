@@ -9,7 +9,7 @@ import {
 } from "#api/rules/volumes/per-board-claims.ts";
 import { isWorkloadActive } from "#api/rules/workload-state.ts";
 import { readFormerFolder } from "#migrations/contract/former-folders.ts";
-import { appNameLabel, projectLabel } from "./annotations.ts";
+import { appNameLabel, projectLabel, readStartDependencies, type StartDependency } from "./annotations.ts";
 
 /** The workload kinds, with their API versions, that are listed to find out which project uses which data. */
 export const workloadKinds: ReadonlyMap<string, string> = new Map([
@@ -52,6 +52,8 @@ export interface DataWorkload {
   readonly volumes: readonly DataVolume[];
   /** The claim names among `volumes` that stand for one claim on each board. */
   readonly perBoard: ReadonlySet<string>;
+  /** What its pods wait for. */
+  readonly dependencies: readonly StartDependency[];
 }
 
 export function readProjectLabel({ metadata }: PlainObject): string | undefined {
@@ -76,7 +78,8 @@ export function parseWorkloads(objects: readonly PlainObject[]): readonly DataWo
       perBoard.add(claimName);
       return { name: volume.name, persistentVolumeClaim: { claimName } };
     });
-    return { object, project, service, containers: template.spec.containers, volumes, perBoard };
+    const dependencies = readStartDependencies(template.metadata ?? {});
+    return { object, project, service, containers: template.spec.containers, volumes, perBoard, dependencies };
   });
 }
 

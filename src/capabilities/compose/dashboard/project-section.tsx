@@ -7,22 +7,12 @@ import { useAnswer } from "#dashboard/parts/use-answer.tsx";
 import { hrefOf } from "#dashboard/routes.ts";
 import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { nameKeptSecret, projectLabel } from "../contract/annotations.ts";
-import { PlainValuesNote } from "./plain-values-note.tsx";
 
 const texts = z.record(z.string(), z.string()).optional();
 const objectSchema = z.object({ metadata: z.object({ labels: texts, annotations: texts }) });
 
-export function ProjectSection({ workload }: { readonly workload: WorkloadState }) {
-  return (
-    <>
-      <PlainValuesNote workload={workload} />
-      <FileCard workload={workload} />
-    </>
-  );
-}
-
 /** Renders nothing for a workload that does not come from a Compose file, or whose file is in git. */
-function FileCard({ workload }: { readonly workload: WorkloadState }) {
+export function ProjectSection({ workload }: { readonly workload: WorkloadState }) {
   const { value } = useAnswer((api) => fetchProject(api, workload), workload.uid);
   if (value?.uid !== workload.uid) return null;
   const { edited, isKept } = value;

@@ -1,6 +1,4 @@
-import { nodeResource } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
-import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import type { ControllerExtension } from "#controllers/controller-extension.ts";
 import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
@@ -8,23 +6,24 @@ import { formerWritersPlugin } from "./former-writers.ts";
 import { ComposeServices } from "./image-volumes/compose-services.ts";
 import { imageVolumesController } from "./image-volumes/reconcile.ts";
 import { lifecycleController, withLifecycle } from "./lifecycle.ts";
-import { withClaimsInsteadOfFolders } from "./per-board-claims/plan.ts";
-import { perBoardClaimsController } from "./per-board-claims/reconcile.ts";
+import { type DataTakeover, perBoardClaimsController } from "./per-board-claims/reconcile.ts";
 import { restartsController } from "./restarts.ts";
 import { startsAfterPlugin } from "./starts-after.ts";
 import { composeUpdateOrder } from "./update-order.ts";
 
-export function composeLeader(context: ControllerContext): ControllerExtension & SchedulerExtension {
+export function composeLeader(
+  context: ControllerContext,
+  createTakeover?: (context: ControllerContext, services: ComposeServices) => DataTakeover,
+): ControllerExtension & SchedulerExtension {
   const services = new ComposeServices(context);
   const startsAfter = startsAfterPlugin(context);
   const formerWriters = formerWritersPlugin(context, services);
-  const nodes = context.informers.for(nodeResource);
-  const complete = (pod: Pod) =>
-    withClaimsInsteadOfFolders(withLifecycle(pod, services), nodes.cache.get(boardOfPod(pod) ?? ""));
+  const takeover = createTakeover?.(context, services);
+  const complete = (pod: Pod) => withLifecycle(takeover?.completePod(pod) ?? pod, services);
   return {
     controllers: [
       imageVolumesController(context, services),
-      perBoardClaimsController(context, services),
+      perBoardClaimsController(context, services, takeover),
       lifecycleController(context, services),
       restartsController(context, services),
     ],

@@ -95,7 +95,7 @@ function findContestedVolume(
   return isRollingAway(others.workload, pod) ? undefined : volume;
 }
 
-/** Undefined if release 0.8.0 or an earlier one has applied the service. */
+/** Undefined if the workload does not record with which services it shares data. */
 function readPartners(workload: Workload): readonly string[] | undefined {
   return lifecycleAnnotation.read(workload).value?.writesWith;
 }

@@ -1,6 +1,5 @@
 /** Passes a service's order to restart on to its pods in turns, as an update would go. */
 
-import { lacksFeature } from "#api/declared-features.ts";
 import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodActive, isPodReady } from "#api/kinds/pod-state.ts";
@@ -15,6 +14,7 @@ import { defineController, watch } from "#client/define-controller.ts";
 import { EventRecorder } from "#client/event-recorder.ts";
 import { objectKey } from "#client/object-cache.ts";
 import { PodWriter } from "#controllers/pod-writer.ts";
+import { runsPreviousRelease } from "#previous-release/contract/runs-previous-release.ts";
 import type { ComposeServices } from "./image-volumes/compose-services.ts";
 import { toComposeService, type Workload } from "./image-volumes/plan.ts";
 import { planRestarts } from "./plan-restarts.ts";
@@ -25,7 +25,7 @@ const gatherMs = 100;
 
 const keyOf = (workload: Workload) => `${workload.kind.toLowerCase()}s ${objectKey(workload)}`;
 const isAsked = (pod: Pod) => stopRequest.read(pod).value?.cause === "restart";
-const canFollow = (node: Node) => isNodeReady(node) && !lacksFeature(node, "PerBoardClaims");
+const canFollow = (node: Node) => isNodeReady(node) && !runsPreviousRelease(node);
 
 /** Whether the pod gets the workload's order from this controller. To a stopped pod, a restart is a start. */
 export function restartsInTurn(workload: Workload, pod: Pod): boolean {

@@ -1,6 +1,5 @@
 /** Delays scheduling a pod until other pods reach a given state, like `depends_on` in a Compose file. */
 
-import { lacksFeature } from "#api/declared-features.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { stoppedByOrder } from "#api/kinds/pod-disruption.ts";
@@ -12,10 +11,16 @@ import type { ControllerContext } from "#client/controller-context.ts";
 import { watch } from "#client/define-controller.ts";
 import { objectKey } from "#client/object-cache.ts";
 import { toOneLine } from "#lib/one-line.ts";
+import { runsPreviousRelease } from "#previous-release/contract/runs-previous-release.ts";
 import { isPending } from "#scheduler/scheduler.ts";
 import type { SchedulerPlugin } from "#scheduler/scheduler-plugin.ts";
 import { isFailing } from "#telemetry/topics/pod-trouble.ts";
-import { annotationItems, appNameLabel, startsAfterAnnotation } from "../contract/annotations.ts";
+import {
+  appNameLabel,
+  readStartDependencies,
+  type StartDependency,
+  startsAfterAnnotation,
+} from "../contract/annotations.ts";
 import {
   dependencyStates,
   describeState,
@@ -33,7 +38,7 @@ export function startsAfterPlugin({ informers }: ControllerContext, mayWait = is
   const nodes = informers.for(nodeResource).cache;
   function boardWaits(pod: Pod): boolean {
     const node = nodes.get(boardOfPod(pod) ?? "");
-    return node === undefined || !lacksFeature(node, "PerBoardClaims");
+    return node === undefined || !runsPreviousRelease(node);
   }
   return {
     whyWaits: (pod) => describeUnmetDependency(pod, (app) => podsByApp.get(app), boardWaits(pod)),
@@ -45,31 +50,16 @@ export function startsAfterPlugin({ informers }: ControllerContext, mayWait = is
   };
 }
 
-interface Dependency {
-  /** `app`, or `app/container` for the completion of one container. */
-  readonly name: string;
-  readonly state: string;
-  readonly container: string | undefined;
-  /** `<namespace>/<app>` */
-  readonly key: string;
-}
-
-/** With `boardWaits`, leaves out the services for which the pod's board waits itself. A board of 0.9.0 does not. */
-function parseDependencies(pod: Pod, boardWaits: boolean): readonly Dependency[] {
-  const { metadata } = pod;
-  const items = annotationItems(metadata, startsAfterAnnotation);
-  const siblings = boardWaits && items.length > 0 ? readAwaitedSiblings(pod) : [];
-  return items.flatMap((item) => {
-    const [name = "", state = "started"] = item.split("=");
-    const [app, container] = name.split("/");
-    if (siblings.some((sibling) => sibling.app === app)) return [];
-    return { name, state, container, key: `${metadata.namespace}/${app}` };
-  });
+/** With `boardWaits`, leaves out the services for which the pod's board waits itself. */
+function listDependencies(pod: Pod, boardWaits: boolean): readonly StartDependency[] {
+  const all = readStartDependencies(pod.metadata);
+  const siblings = boardWaits && all.length > 0 ? readAwaitedSiblings(pod) : [];
+  return all.filter(({ app }) => !siblings.some((sibling) => sibling.app === app));
 }
 
 /** `<namespace>/<name>` of the applications that the pod waits for. */
 function dependencyKeys(pod: Pod): readonly string[] {
-  return parseDependencies(pod, false).map(({ key }) => key);
+  return readStartDependencies(pod.metadata).map(({ app }) => `${pod.metadata.namespace}/${app}`);
 }
 
 /** `<namespace>/<name>` of the pod's own application. */
@@ -84,11 +74,11 @@ export function describeUnmetDependency(
   podsOfApp: (key: string) => readonly Pod[],
   boardWaits = true,
 ): string | undefined {
-  for (const dependency of parseDependencies(pod, boardWaits)) {
-    const { name, state, key } = dependency;
+  for (const dependency of listDependencies(pod, boardWaits)) {
+    const { name, state, app } = dependency;
     if (!dependencyStates.some((known) => known === state))
       return `${startsAfterAnnotation} has the state ${toOneLine(state, 40)}: write started, healthy or completed.`;
-    const pods = podsOfApp(key).filter((other) => !isTerminating(other));
+    const pods = podsOfApp(`${pod.metadata.namespace}/${app}`).filter((other) => !isTerminating(other));
     const latest = listLatestPods(pods);
     // Only the newest pod counts as completed, because an older one may have run another version.
     if ((state === "completed" ? latest : pods).some((other) => hasState(other, dependency))) continue;
@@ -108,7 +98,7 @@ function listLatestPods(pods: readonly Pod[]): readonly Pod[] {
   return pods.filter((one) => pods.every((other) => creationTime(other) <= creationTime(one)));
 }
 
-type AwaitedState = Pick<Dependency, "state" | "container">;
+type AwaitedState = Pick<StartDependency, "state" | "container">;
 
 export function hasState(pod: Pod, { state, container }: AwaitedState): boolean {
   // A stopped pod stays Ready, so that nothing takes it for broken.

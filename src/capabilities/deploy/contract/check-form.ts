@@ -24,8 +24,6 @@ export interface FleetContext {
   readonly heldNames: ReadonlyMap<string, string>;
   /** Undefined if the user may not see the boards. */
   readonly boards: readonly KnownBoard[] | undefined;
-  /** The claim that a deleted application of the earlier form has left. The first folder gets it again. */
-  readonly leftClaim?: Omit<FolderRow, "path"> | undefined;
 }
 
 /** Returns the form without empty rows and open choices. Throws `FieldError` for the first field that is wrong. */
@@ -39,7 +37,7 @@ export function checkForm(form: ImageForm, context: FleetContext): ImageForm {
   const site = checkSite(form, ports, context.heldNames);
   const placement = readPlacement(form);
   const variables = checkVariables(form.variables);
-  const folders = checkFolders(form.folders, identity.name, context.leftClaim);
+  const folders = checkFolders(form.folders, identity.name);
   const device = checkDevice(form);
   checkCommand(form.command);
   if (context.boards !== undefined) checkBoards(placement, device.device, context.boards);
@@ -115,7 +113,7 @@ export function chooseFolderSources(application: string, rows: readonly FolderRo
   return sources;
 }
 
-function checkFolders(rows: readonly FolderRow[], name: string, leftClaim: FleetContext["leftClaim"]): FolderRow[] {
+function checkFolders(rows: readonly FolderRow[], name: string): FolderRow[] {
   const paths = new Set<string>();
   const sources = chooseFolderSources(name, rows);
   return rows.flatMap((row, index) => {
@@ -126,7 +124,6 @@ function checkFolders(rows: readonly FolderRow[], name: string, leftClaim: Fleet
       throw refuse("path", "The folder to keep must be one full path in the container, such as /data.");
     if (paths.has(path)) throw refuse("path", `There are two rows for ${path}. Remove one of them.`);
     paths.add(path);
-    if (paths.size === 1 && row.source.trim() === "" && leftClaim !== undefined) return { path, ...leftClaim };
     const source = sources[index] ?? "";
     if (!/^(\w[\w.-]*|\/[^:]*)$/.test(source))
       throw refuse("source", "Enter the name of a volume, such as notes-data, or a full path on the board.");

@@ -1,4 +1,5 @@
 /** Refuses an application that would replace another one, or could not run. Each function throws `UsageError`. */
+import { findCause } from "#api/api-error.ts";
 import { apiPath } from "#api/api-path.ts";
 import { findObject, listObjects } from "#api/requests/plain-objects.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
@@ -12,7 +13,6 @@ import { FieldError, messageOf, UsageError } from "#lib/errors.ts";
 import { checkForm } from "../contract/check-form.ts";
 import { asKeys } from "../contract/compose-data.ts";
 import type { ImageForm } from "../contract/image-form.ts";
-import { toGibibytes } from "../contract/read-service.ts";
 import { findWebPortHolder, listHeldNames, listHeldPorts, readPortFacts } from "./held-ports.ts";
 import { listDevices, listKnownBoards } from "./list-offers.ts";
 
@@ -42,21 +42,17 @@ export async function refuseFinishedNamesake(api: KubeApi, form: ImageForm, comp
   if (kept !== undefined && new TextDecoder().decode(kept.main) !== compose) await refuseTakenName(api, form);
 }
 
-/** Returns the checked form. `before` is the form of an edited application; `earlier` are the earlier form's objects. */
+/** Returns the checked form. `before` is the form of an edited application. */
 export async function checkAgainstFleet(
   api: KubeApi,
   form: ImageForm,
   before: ImageForm | undefined,
-  earlier: readonly PlainObject[],
 ): Promise<ImageForm> {
   const [facts, devices] = await Promise.all([readPortFacts(api), form.device === "" ? undefined : listDevices(api)]);
-  const claim = before === undefined ? earlier.find(({ kind }) => kind === "PersistentVolumeClaim") : undefined;
-  const size = asKeys(asKeys(asKeys(claim?.["spec"])["resources"])["requests"])["storage"];
   const checked = checkForm(form, {
     heldPorts: listHeldPorts(facts, form, before),
     heldNames: listHeldNames(facts, form),
     boards: listKnownBoards(devices),
-    leftClaim: claim && { source: form.name, gibibytes: toGibibytes(size) },
   });
   const { hostName, device, namespace } = checked;
   const holder = hostName === "" ? undefined : findWebPortHolder(facts, form);
@@ -84,7 +80,7 @@ export async function checkPodAdmission(api: KubeApi, workload: PlainObject, isE
     if (!hasStatus(error, httpStatus.forbidden)) return;
     const reason = messageOf(error).replace(/^pods "[^"]*" is forbidden: /, "");
     // The running pod counts against the quota, until the new one replaces it.
-    if (isEdit && reason.startsWith("exceeded quota")) return;
+    if (isEdit && findCause(error, "QuotaExceeded") !== undefined) return;
     throw new UsageError(
       `The namespace ${namespace} would refuse the application's pods: ${reason}. Change that here or under "Further settings", or choose another namespace.`,
     );

@@ -34,8 +34,6 @@ export function listKnownBoards(devices: readonly OfferedDevice[] | undefined): 
 }
 
 async function listItems<T>(api: KubeApi, resource: string, schema: z.ZodType<T>): Promise<T[] | undefined> {
-  const items = await listObjects(api.send, { resource }).catch(
-    ignoreStatus(httpStatus.forbidden, httpStatus.notFound),
-  );
+  const items = await listObjects(api.send, { resource }).catch(ignoreStatus(httpStatus.forbidden));
   return items?.map((item) => schema.parse(item));
 }

@@ -9,13 +9,12 @@ import { workloadKinds } from "#capabilities/compose/contract/workload-data.ts";
 import type { ProjectFormat } from "#dashboard/extension.tsx";
 import { applyText, ConsentError, type Round, type TextRequest } from "#dashboard/link/apply-text.ts";
 import type { KubeApi } from "#dashboard/link/kube-api.ts";
-import { ChangeSender, type PreviewedChange } from "#dashboard/link/planned-change.ts";
+import type { PreviewedChange } from "#dashboard/link/planned-change.ts";
 import { type Manifest, ManifestError } from "#dashboard/link/read-manifests.ts";
 import type { PreparedChanges } from "#dashboard/parts/form/use-preview.ts";
 import { FieldError, UsageError } from "#lib/errors.ts";
 import { checkIdentity } from "../contract/check-form.ts";
 import { type ApplicationFiles, asKeys, secretsFile } from "../contract/compose-data.ts";
-import { handOverFields, listEarlierObjects, needsHandOver, retireObject } from "../contract/earlier-objects.ts";
 import { findField } from "../contract/find-field.ts";
 import type { ImageForm } from "../contract/image-form.ts";
 import { writeCompose } from "../contract/write-compose.ts";
@@ -51,17 +50,15 @@ export async function prepareDeployment(api: KubeApi, deployment: Deployment): P
     if (edited !== undefined) return deployment.isForced ? undefined : refuseNewerVersion(api, edited);
     return begun.has(key) ? undefined : refuseTakenName(api, form);
   };
-  const [earlier] = await Promise.all([listEarlierObjects(api.send, form), refuseOutdated()]);
-  const files = writeCompose(await checkAgainstFleet(api, form, edited?.form, earlier), edited?.file);
+  await refuseOutdated();
+  const files = writeCompose(await checkAgainstFleet(api, form, edited?.form), edited?.file);
   if (edited === undefined && begun.has(key)) await refuseFinishedNamesake(api, form, files.compose);
   const request = buildRequest(deployment, files, namespace);
-  const { results, notes } = await previewApply(api, request, form);
-  const objects = results.flatMap(({ manifest, outcome }) => (outcome.type === "removed" ? [] : toObject(manifest)));
+  const { results: changes, notes } = await previewApply(api, request, form);
+  const objects = changes.flatMap(({ manifest, outcome }) => (outcome.type === "removed" ? [] : toObject(manifest)));
   const workload = objects.find(({ kind }) => workloadKinds.has(kind));
   if (workload === undefined) throw new FieldError("more", "These settings leave nothing to run. Correct them.");
-  const left = earlier.filter((each) => !objects.some((object) => isSameObject(object, each)));
-  const [changes, loss] = await Promise.all([
-    previewHandOver(api, results, earlier.filter(needsHandOver)),
+  const [loss] = await Promise.all([
     edited && findDataLoss(api, workload),
     checkPodAdmission(api, workload, edited !== undefined),
   ]);
@@ -69,9 +66,7 @@ export async function prepareDeployment(api: KubeApi, deployment: Deployment): P
   const send = async (onMade: (manifest: Manifest) => void) => {
     await refuseOutdated();
     begun.add(key);
-    for (const object of earlier.filter(needsHandOver)) await handOverFields(api.send, object);
     await sendApply(api, request, onMade);
-    for (const object of left) await retireObject(api.send, object, workload);
     begun.delete(key);
     return "sent" as const;
   };
@@ -93,10 +88,6 @@ export async function prepareDeployment(api: KubeApi, deployment: Deployment): P
 
 function toObject({ body }: Manifest): PlainObject {
   return plainObjectSchema.parse(body);
-}
-
-function isSameObject(one: PlainObject, other: PlainObject): boolean {
-  return one.kind === other.kind && one.metadata.name === other.metadata.name;
 }
 
 function toSentence(text: string): string {
@@ -125,8 +116,8 @@ function buildRequest(
     namespace,
     text: files.compose,
     beside: new Map(files.secrets === "" ? [] : [[secretsFile, new TextEncoder().encode(files.secrets)]]),
-    edited: edited?.file?.place,
-    opened: edited?.file?.compose ?? "",
+    edited: edited?.file.place,
+    opened: edited?.file.compose ?? "",
     isDryRun: true,
     isForced,
     agreed,
@@ -146,24 +137,6 @@ async function previewApply(api: KubeApi, request: TextRequest, form: ImageForm)
       : new FieldError(field, toSentence(error.message));
   }
   return round;
-}
-
-/** Until its fields are handed over, a dry run of the apply would keep them. A replacement shows the real result. */
-async function previewHandOver(
-  api: KubeApi,
-  results: Round["results"],
-  earlier: readonly PlainObject[],
-): Promise<readonly PreviewedChange[]> {
-  const replacements = await new ChangeSender(api).preview(
-    earlier.map((live) => {
-      const found = results.find(({ manifest }) => isSameObject(toObject(manifest), live));
-      const { apiVersion, kind, metadata } = live;
-      const target = { apiVersion, kind, namespace: metadata.namespace, name: metadata.name ?? "" };
-      return found === undefined ? { type: "delete", target } : { type: "put", object: found.manifest.body };
-    }),
-  );
-  const isReplaced = (manifest: Manifest) => earlier.some((live) => isSameObject(toObject(manifest), live));
-  return [...results.filter(({ manifest }) => !isReplaced(manifest)), ...replacements];
 }
 
 function refuseConflict(changes: readonly PreviewedChange[]): void {

@@ -170,7 +170,7 @@ export class DeviceWork {
     const isRestarted = restartPolicyOf(pod, container, running.role) === "Always";
     // Kills a container that is not always restarted: a clean exit on SIGTERM would count as success.
     const fullSeconds = isRestarted ? pod.spec.terminationGracePeriodSeconds : 0;
-    // Checks only recorded devices. Containers of earlier releases have none, so an upgrade restarts no pod.
+    // Checks only the devices that the container's label records.
     for (const [name, given] of readDevicesLabel(running).given) {
       if (this.#findRefusalReason(pod, name) !== undefined)
         return { type: "stop", message: deniedMessage(container.name), graceSeconds: fullSeconds };

@@ -29,7 +29,6 @@ export interface JournalOptions {
   readonly start: Start;
 }
 
-/** Voters of an earlier release never answer, so the pauses grow long. */
 const retry = { delayMsMin: 15_000, delayMsMax: 3_600_000 };
 /** After a start the notes wait this long for a certain date, which tells how long the board was off. */
 const dateWaitMs = 60_000;

@@ -1,7 +1,6 @@
 /** Finds what `bramble history` is asked about, and prints its entries. */
 import { apiPath } from "#api/api-path.ts";
 import { findObject } from "#api/requests/plain-objects.ts";
-import { hasStatus, httpStatus, type SendRequest } from "#api/send-request.ts";
 import type { CliActions, CliContext, FleetConnection } from "#cli/cli-actions.ts";
 import { findNamedApplication } from "#cli/objects/named-application.ts";
 import type { PlaceFlags } from "#cli/objects/object-options.ts";
@@ -11,7 +10,7 @@ import type { OutputFormat } from "#cli/output.ts";
 import { createSender } from "#client/reply.ts";
 import { parseDurationMs } from "#lib/duration-text.ts";
 import { UsageError } from "#lib/errors.ts";
-import { type HistoryFilter, historyPath, readHistory } from "../contract/read-history.ts";
+import { type HistoryFilter, readHistory } from "../contract/read-history.ts";
 import { listHistoryNotes } from "../contract/wording.ts";
 import { formatHistory } from "./history-text.ts";
 
@@ -34,7 +33,7 @@ export async function showHistory(
 ): Promise<void> {
   const since = parseSince(flags.since);
   const fleet = await actions.connect(flags);
-  const send = explainOlderVoter(createSender(fleet.api));
+  const send = createSender(fleet.api);
   const filter = subject === undefined ? { namespace: flags.namespace } : await findSubject(fleet, io, subject, flags);
   const page = await readHistory(send, { ...everything, ...filter, since });
   if (flags.output === "json") io.out(`${JSON.stringify(page.entries, null, 2)}\n`);
@@ -54,14 +53,6 @@ function parseSince(text: string): NonNullable<HistoryFilter["since"]> {
   return { time: date.toISOString() };
 }
 
-function explainOlderVoter(send: SendRequest): SendRequest {
-  return (request) =>
-    send(request).catch((cause: unknown) => {
-      if (request.path !== historyPath || !hasStatus(cause, httpStatus.notFound)) throw cause;
-      throw new UsageError("this voter's release keeps no history: see `bramble upgrade --help`", { cause });
-    });
-}
-
 /** A board or an application that no longer exists is found by its entries. */
 async function findSubject(
   fleet: FleetConnection,
@@ -69,7 +60,7 @@ async function findSubject(
   subject: string,
   flags: PlaceFlags,
 ): Promise<HistoryFilter> {
-  const send = explainOlderVoter(createSender(fleet.api));
+  const send = createSender(fleet.api);
   const [, board] = boardPattern.exec(subject) ?? [];
   const [, name] = applicationPattern.exec(subject) ?? [];
   if (board !== undefined) {

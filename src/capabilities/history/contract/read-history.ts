@@ -25,8 +25,6 @@ const historyPageSchema = z.object({
   omitted: z.int(),
   /** The number of stored entries that cannot be read. */
   damaged: z.int(),
-  /** The voters of an earlier release. Nothing is written until they are upgraded. */
-  waitsFor: z.array(z.string()),
 });
 export type HistoryPage = z.infer<typeof historyPageSchema>;
 

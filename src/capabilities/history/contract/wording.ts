@@ -11,11 +11,9 @@ export function describeDuration({ durationSeconds, count, isOpen }: HistoryEntr
 }
 
 /** Returns a sentence for each reason why the page is incomplete. */
-export function listHistoryNotes({ omitted, damaged, waitsFor }: HistoryPage): string[] {
+export function listHistoryNotes({ omitted, damaged }: HistoryPage): string[] {
   const notes: string[] = [];
   if (omitted > 0) notes.push(`${omitted} older ${omitted === 1 ? "entry is" : "entries are"} not shown.`);
   if (damaged > 0) notes.push(`${damaged} stored ${damaged === 1 ? "entry is" : "entries are"} damaged, and left out.`);
-  if (waitsFor.length > 0)
-    notes.push(`Nothing is recorded while a voter has an earlier release: upgrade ${waitsFor.join(", ")}.`);
   return notes;
 }

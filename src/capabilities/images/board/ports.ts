@@ -65,7 +65,7 @@ export interface Neighbours {
   read(peer: Peer, question: BlobQuestion, from: number, signal: AbortSignal): Chunks;
   /** Reports wrong bytes to the peer, which then verifies its blob. Never rejects. */
   reportWrongBytes(peer: Peer, question: BlobQuestion): Promise<void>;
-  /** Undefined if the peer lacks the blob, refuses, or is of an earlier release. Throws `FetchError`. */
+  /** Undefined if the peer lacks the blob, or refuses. Throws `FetchError`. */
   askForDifference(
     peer: Peer,
     question: BlobQuestion,

@@ -15,7 +15,7 @@ import { runnableArchitectures } from "../contract/architectures.ts";
 import { estimateSiteCosts } from "../contract/estimate-site-costs.ts";
 import { formatSiteCosts } from "../contract/image-costs.ts";
 import { mergeSourceDigests } from "../contract/loaded-digests.ts";
-import { type LoadedImage, lacksLoadedImageSupport, loadedImageResource } from "../contract/loaded-image.ts";
+import { type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
 import { boardsWithLatestBuild, copiedCondition, storedBytes } from "../contract/loaded-image-copies.ts";
 import { planUpload } from "../contract/plan-upload.ts";
 import type { OpenedImages } from "./image-actions.ts";
@@ -84,9 +84,6 @@ export async function loadImage(
       unfit.length === nodes.length ? "no board can run it" : `${unfit.length} of ${nodes.length} boards cannot run it`;
     onWarning(`${boards}: build it with docker build --platform linux/${needed}`);
   }
-  const tooOld = nodes.filter(lacksLoadedImageSupport).map(({ metadata }) => metadata.name);
-  if (tooOld.length > 0)
-    onWarning(`boards of a release before 0.5.0 try to pull it from a registry: upgrade ${tooOld.join(", ")}`);
   await reportStoringBoards(client, written, io);
   if (before !== undefined && before.spec.digest !== build.digest && flags.restartsPods !== true)
     io.out("Running pods keep the build that they have: restart their workloads with `bramble rollout restart`.\n");

@@ -1,6 +1,5 @@
 /** Estimates what a build that was just loaded will cost each site that runs it. Pure. */
 import { groupIntoSites } from "#api/board-sites.ts";
-import { lacksFeature } from "#api/declared-features.ts";
 import type { Node } from "#api/kinds/node.ts";
 import { imagesOfNode } from "#api/kinds/node-images.ts";
 import { repositoryOf, shortDigest } from "#api/rules/images/image-name.ts";
@@ -26,7 +25,6 @@ export function estimateSiteCosts(nodes: readonly Node[], { build, former, diffe
     imagesOfNode(node).has(`${repository}@${digest}`) ||
     (node.metadata.annotations?.[storedImagesAnnotation] ?? "").includes(shortDigest(digest));
   const hasAnyBuild = (node: Node) => [...imagesOfNode(node).keys()].some((name) => repositoryOf(name) === repository);
-  const isTooOld = (node: Node) => lacksFeature(node, "LayerDifferences");
   const isReceiver = ({ metadata }: Node) => metadata.name === build.receivedBy;
   const formerLayers = new Set(former?.platforms.flatMap(({ layers }) => layers.map(({ diffID }) => diffID)));
   return groupIntoSites(nodes).flatMap(({ name: site, boards }): SiteCost | [] => {
@@ -41,10 +39,7 @@ export function estimateSiteCosts(nodes: readonly Node[], { build, former, diffe
     const changed = layers.filter(({ diffID }) => !formerLayers.has(diffID));
     const wholeBytes = sum(changed.map(({ size }) => size));
     const bytes = sum(changed.map(({ diffID, size }) => differenceBytes.get(diffID) ?? size));
-    if (bytes >= wholeBytes) return { site, bytes: wholeBytes };
-    if ([...boards, ...nodes.filter(isReceiver)].some(isTooOld))
-      return { site, bytes: wholeBytes, why: "differences need release 0.9.0 at both ends" };
-    return { site, bytes, wholeBytes };
+    return bytes >= wholeBytes ? { site, bytes: wholeBytes } : { site, bytes, wholeBytes };
   });
 }
 

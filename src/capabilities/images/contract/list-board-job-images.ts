@@ -18,10 +18,10 @@ const jobSchema = z.object({
 });
 const listSchema = z.object({ items: z.array(jobSchema) });
 
-/** Empty for a user who may not list all BoardJobs, and with voters of a release that has none. */
+/** Empty for a user who may not list all BoardJobs. */
 export async function listBoardJobImages(send: SendRequest): Promise<readonly BoardJobImage[]> {
   const request = { method: "GET", path: apiPath({ resource: "boardjobs" }) } as const;
-  const body = await send(request).catch(ignoreStatus(httpStatus.forbidden, httpStatus.notFound));
+  const body = await send(request).catch(ignoreStatus(httpStatus.forbidden));
   const jobs = listSchema.optional().parse(body)?.items ?? [];
   return jobs.flatMap(({ metadata, spec }) => imageUsesOf(spec.template).map(({ image }) => ({ ...metadata, image })));
 }

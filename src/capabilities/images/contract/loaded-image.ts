@@ -1,7 +1,5 @@
 import { z } from "zod";
-import { lacksFeature } from "#api/declared-features.ts";
 import { defineResource } from "#api/define-resource.ts";
-import type { Node } from "#api/kinds/node.ts";
 import { conditionSchema, findCondition } from "#api/meta/condition.ts";
 import { objectMetaSchema } from "#api/meta/object-meta.ts";
 import { define, definitionPrefix, int32Value, int64Value, mapList, requiredText, textList } from "#api/meta/schema.ts";
@@ -132,8 +130,4 @@ function validateLoadedImage({ metadata, spec: { image, copies, size } }: Loaded
   if (copies < 1 || copies > copiesMax) causes.push(invalid("spec.copies", copies, `must be from 1 to ${copiesMax}`));
   if (size < 1) causes.push(invalid("spec.size", size, "must be greater than 0"));
   return causes;
-}
-
-export function lacksLoadedImageSupport(node: Node): boolean {
-  return lacksFeature(node, "LoadedImages");
 }

@@ -5,7 +5,7 @@ import { isConditionTrue } from "#api/meta/condition.ts";
 import { repositoryOf, shortDigest } from "#api/rules/images/image-name.ts";
 import { UsageError } from "#lib/errors.ts";
 import { meteredAnnotation, sharesImages, storedImagesAnnotation } from "./image-settings.ts";
-import { type LoadedImage, lacksLoadedImageSupport } from "./loaded-image.ts";
+import type { LoadedImage } from "./loaded-image.ts";
 
 /** The board that is best suited to receive a new file, and to pass it on. */
 export function chooseReceiver(nodes: readonly Node[]): string {
@@ -19,9 +19,7 @@ export function planUpload(
   nodes: readonly Node[],
   wanted: string | undefined,
 ) {
-  const ready = nodes.filter(
-    (node) => isConditionTrue(node.status.conditions, "Ready") && !lacksLoadedImageSupport(node),
-  );
+  const ready = nodes.filter((node) => isConditionTrue(node.status.conditions, "Ready"));
   const shares = ({ metadata: { annotations } }: Node) =>
     sharesImages(annotations, annotations?.[meteredAnnotation] === "true");
   const storesImage = ({ metadata }: Node, each: LoadedImage | undefined) =>

@@ -1,18 +1,17 @@
 import { expect, it } from "vitest";
-import { ownFeatures } from "#api/declared-features.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { estimateSiteCosts } from "./estimate-site-costs.ts";
 import { addImageCost, formatSiteCosts, type ImageCost, imageCostsReport, sumReportedCosts } from "./image-costs.ts";
 
 const digest = (digit: number) => `sha256:${`${digit}`.repeat(64)}`;
 
-function board(name: string, site: string, { builds = [] as number[], annotations = {}, features = ownFeatures } = {}) {
+function board(name: string, site: string, { builds = [] as number[], annotations = {} } = {}) {
   const images = builds.map((digit) => ({ names: [`shop@${digest(digit)}`], sizeBytes: 1 }));
   return nodeResource.schema.parse({
     apiVersion: "v1",
     kind: "Node",
     metadata: { name, labels: { "bramble.io/site": site }, annotations },
-    status: { images, declaredFeatures: features, nodeInfo: { architecture: "arm64" } },
+    status: { images, nodeInfo: { architecture: "arm64" } },
   });
 }
 
@@ -28,7 +27,6 @@ it("a load's estimate follows from what each site has, and groups like sites", (
     ...Array.from({ length: 8 }, (_, at) => board(`till-${at}`, `shop-${at}`, { builds: [2] })),
     board("new", "kiosk"),
     board("late", "barn", { builds: [1] }),
-    board("old", "mill", { builds: [2], features: [] }),
   ];
   const differenceBytes = new Map([[digest(3), 140_000]]);
   const costs = estimateSiteCosts(nodes, {
@@ -39,7 +37,6 @@ it("a load's estimate follows from what each site has, and groups like sites", (
   expect(formatSiteCosts(costs).split("\n")).toEqual([
     "  barn: 129 MB (at most: an older build is there)",
     "  kiosk: 129 MB (no earlier build is there)",
-    "  mill: 99 MB (differences need release 0.9.0 at both ends)",
     "  shop-0, shop-1, shop-2, shop-3, shop-4 and 3 more: 140 kB instead of 99 MB",
     "",
   ]);

@@ -1,5 +1,4 @@
 import { expect, it, onTestFinished } from "vitest";
-import { ownFeatures } from "#api/declared-features.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 
@@ -15,7 +14,6 @@ it("a fetcher learns the repositories of a metered board's pods and jobs, and no
       annotations: { "bramble.io/metered": `${name === "b2"}` },
     };
     await fleet.client.mergePatch(nodeResource, { name }, { metadata });
-    await fleet.client.mergePatchStatus(nodeResource, { name }, { status: { declaredFeatures: ownFeatures } });
   }
   const create = async (path: string, name: string, spec: object) => {
     const { status, body } = await fleet.test.send("POST", path, { metadata: { name }, spec });

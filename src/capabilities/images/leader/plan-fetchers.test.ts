@@ -1,21 +1,19 @@
 import { expect, it } from "vitest";
-import { ownFeatures } from "#api/declared-features.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { planFetchers } from "./plan-fetchers.ts";
 
-function board(name: string, site: string, { annotations = {}, features = ownFeatures } = {}) {
+function board(name: string, site: string, { annotations = {} } = {}) {
   const metadata = { name, labels: { "bramble.io/site": site }, annotations };
   return nodeResource.schema.parse({
     apiVersion: "v1",
     kind: "Node",
     metadata,
-    status: { declaredFeatures: features },
   });
 }
 
 it("all boards of a metered site ask boards of other sites, and without such a board nobody", () => {
   const metered = { annotations: { "bramble.io/metered": "true" } };
-  const barn = [board("a", "barn", metered), board("b", "barn"), board("old", "barn", { features: [] })];
+  const barn = [board("a", "barn", metered), board("b", "barn")];
   const others = [
     board("hub", "office"),
     board("shy", "office", { annotations: { "bramble.io/share-images": "false" } }),

@@ -1,7 +1,7 @@
 /** Offers to store the user's login for a registry, if an applied workload cannot be pulled without it. */
+
 import { z } from "zod";
 import { pullCredentials } from "#agent/pod/pull-credentials.ts";
-import { FetchError } from "#agent/ports/images.ts";
 import { ApiError } from "#api/api-error.ts";
 import { type Secret, secretResource } from "#api/kinds/secret.ts";
 import { serviceAccountResource } from "#api/kinds/service-account.ts";
@@ -18,6 +18,7 @@ import { engineSocketPath } from "#platform/docker/engine-socket.ts";
 import { ownProxies } from "#platform/host/proxy-environment.ts";
 import { storeLogin, toLoginSecret } from "../cli/store-login.ts";
 import { loadedImageResource } from "../contract/loaded-image.ts";
+import { StatusError } from "./registry-retries.ts";
 import { findLoginEntries, type LoginEntry, readLogin } from "./user-logins.ts";
 
 const answerMsMax = 10_000;
@@ -147,6 +148,6 @@ async function askRegistry(image: string, secrets: readonly Secret[]): Promise<A
   return untilAborted(ask(), signal).then(
     (): Answer => "given",
     (thrown: unknown) =>
-      thrown instanceof FetchError && /status 40[134]$/.test(thrown.message) ? "refused" : "unknown",
+      thrown instanceof StatusError && [401, 403, 404].includes(thrown.status) ? "refused" : "unknown",
   );
 }

@@ -9,6 +9,7 @@ import {
   readRetryAfterMs,
   rejectBusyResponse,
   retryMomentaryFaults,
+  StatusError,
 } from "./registry-retries.ts";
 import { answerChallenge } from "./registry-token.ts";
 import { sendToSlowServer } from "./send-to-slow-server.ts";
@@ -97,7 +98,7 @@ export class RegistryEndpoint {
     if ((status === 200 || status === 206) && !isPage) return response;
     response.destroy();
     if (status === 200 || status === 511) throw loginPageError(who);
-    throw new FetchError(status === 404 ? "missing" : "unsupported", `${who} answers with status ${status}`);
+    throw new StatusError(who, status);
   }
 
   /** Sends the request, and signs in at each address on the way that asks for it. */

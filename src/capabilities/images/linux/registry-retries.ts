@@ -12,6 +12,16 @@ const attemptsMax = { throttled: 6, failed: 3 };
 /** The longest time that one request waits because of Retry-After headers. */
 const waitMsMax = 60_000;
 
+/** The registry has refused a request. */
+export class StatusError extends FetchError {
+  readonly status: number;
+
+  constructor(who: string, status: number) {
+    super(status === 404 ? "missing" : "unsupported", `${who} answers with status ${status}`);
+    this.status = status;
+  }
+}
+
 /** The registry or its token service has answered that it is overloaded or failing. */
 export class BusyRegistryError extends FetchError {
   readonly isThrottled: boolean;

@@ -61,7 +61,7 @@ export async function refuseHostsOfBoards(
   throw ApiError.forbidden(request.resource, request.name, why);
 }
 
-/** A namespace that has too many names from an earlier release can still change its Ingresses. */
+/** A namespace that has too many names already can still change its Ingresses. */
 export function refuseTooManyNames(request: AdmissionRequest, { submitted, before, others }: IngressChange): void {
   const ofOthers = others.filter(({ metadata }) => metadata.namespace === request.namespace).flatMap(listLocalNames);
   const count = (ingress: Ingress | undefined) =>
@@ -79,7 +79,7 @@ function mayNameBoards(context: AdmissionContext, request: AdmissionRequest): Pr
   return hasRight(context, request, { verb: "create", group: "networking.k8s.io", resource: "ingresses" });
 }
 
-/** The hosts that yield to no board, and that the namespace has or shares: an administrator's, or an earlier release's. */
+/** The hosts that yield to no board, and that the namespace has or shares, such as an administrator's. */
 function listGrantedHosts(ingresses: readonly Ingress[], namespace: string): ReadonlySet<string> {
   const open = ingresses.filter((each) => each.metadata.namespace === namespace || isSharedWith(each, namespace));
   return new Set(open.flatMap((each) => [...new Set(ingressHosts(each)).difference(new Set(readYieldingHosts(each)))]));

@@ -52,7 +52,6 @@ export function sendRelease(link: BoardLink, files: readonly CheckedFile[], line
  * continues without a reader. A lock makes the next step wait until then.
  */
 export async function runInstaller(link: BoardLink, settings: InstallerSettings, lines: BoardLines): Promise<void> {
-  // A variable, because the script of an earlier release would refuse an option.
   const fallback = `env BRAMBLE_OR_DOCKER=${settings.isEngineDefault === true ? 1 : 0}`;
   const installer = `${locked} ${fallback} bash ${directory}/install.sh ${formatInstallerArguments(settings)}`;
   await link.run(`set -o pipefail; ${installer} 2>&1 | tee -p -a ${directory}/log`, (line) => {

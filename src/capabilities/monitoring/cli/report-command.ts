@@ -26,7 +26,6 @@ import { messageOf } from "#lib/errors.ts";
 import { inParallel } from "#lib/in-parallel.ts";
 import type { BoardHardware } from "#protocol/board-hardware.ts";
 import { votersPath } from "#protocol/operations-exchange.ts";
-import { withoutLogLines } from "#protocol/telemetry/news.ts";
 import { overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import { fetchBoardHardware } from "./hardware-command.ts";
 import type { MonitoringActions } from "./monitoring-actions.ts";
@@ -113,11 +112,7 @@ async function listFleetFiles(
   const parts: Parts = {
     "fleet/version.json": () => get("/version"),
     "fleet/voters.json": () => get(votersPath),
-    "fleet/applications-and-problems.json": async () => {
-      // Removes log lines, which a voter of an earlier release includes.
-      const overview = overviewSchema.parse(await get(overviewPath));
-      return { ...overview, attention: overview.attention.map(withoutLogLines) };
-    },
+    "fleet/applications-and-problems.json": async () => overviewSchema.parse(await get(overviewPath)),
     "fleet/boards.json": () =>
       nodes.map(({ metadata: { name, labels }, spec, status: { images: _, ...status } }) => ({
         name,

@@ -3,8 +3,8 @@ import { clusterDnsName, clusterDnsNamespace } from "#api/services/cluster-dns.t
 import { defaultServiceRange } from "#api/services/service-range.ts";
 
 /**
- * The Service `<namespace>/<name>` that has the name server's address although it is not `kube-dns`. A fleet from an
- * earlier release may have assigned the address. `known` is the result before the change.
+ * The Service `<namespace>/<name>` that has the name server's address although it is not `kube-dns`.
+ * `known` is the result before the change.
  */
 export function findConflictingService(
   { upserts, removes }: BoardServiceChange,

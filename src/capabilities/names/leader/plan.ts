@@ -5,7 +5,7 @@ import { clusterDnsName as name, clusterDnsNamespace as namespace } from "#api/s
 export type ClusterDnsPlan =
   | { readonly kind: "nothing" }
   | { readonly kind: "create"; readonly service: Service }
-  /** A fleet from an earlier release may have given the address to another Service, which keeps it. */
+  /** Another Service has the address, and keeps it. */
   | { readonly kind: "complain"; readonly holder: Service };
 
 /** Decides whether to create the Service `kube-dns` at the name server's `address`. */

@@ -1,6 +1,6 @@
 /** Relays one route of a connection between the `bramble` command and a board. The voter does not read its frames. */
 import { ApiError } from "#api/api-error.ts";
-import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
+import { nodeResource } from "#api/kinds/node.ts";
 import { boardErrorToApi, statusError } from "#apiserver/streams/board-refusal.ts";
 import type { ByteLink } from "#apiserver/streams/byte-link.ts";
 import type { StreamSources, Upgrade } from "#apiserver/streams/upgrade.ts";
@@ -20,7 +20,8 @@ export async function openRelay(
   const stream = await boards.open(board, request, signal).catch(async (thrown: unknown) => {
     if (!(thrown instanceof BoardStreamError)) throw thrown;
     // Throws 404 for a mistyped name, which must not look like a board that is offline.
-    throw explainRefusal(await objects.get(nodeResource, { namespace: "", name: board }, signal), thrown);
+    await objects.get(nodeResource, { namespace: "", name: board }, signal);
+    throw thrown.reason === "NotFound" ? statusError(410, "Gone", thrown.message) : boardErrorToApi(thrown);
   });
   const { action, user, from, target } = request;
   if (action !== "check") log.info("remote access", { action, user, from, board, target: describeTarget(target) });
@@ -48,23 +49,6 @@ function parseRequest(type: AccessTarget["type"], { protocol, query, user, socke
   });
   if (protocol === "websocket" && data?.type === "remoteAccess") return data;
   throw ApiError.badRequest(`this path serves only the WebSocket of \`bramble ${type}\`, and the request is invalid`);
-}
-
-function explainRefusal(node: Node, refusal: BoardStreamError): ApiError {
-  const { reason, message } = refusal;
-  const older = "runs an older release, without ssh and tunnels: upgrade it with `bramble upgrade`";
-  if (reason === "NotFound") return statusError(410, "Gone", message);
-  // Earlier releases give these answers to a request that they cannot parse: the first as a board, the second as a relay.
-  if (message.includes("does not support this type of stream")) {
-    return ApiError.badRequest(`board ${node.metadata.name} ${older}`);
-  }
-  if (message.includes("is not connected to the fleet") && isNodeReady(node)) {
-    return boardErrorToApi({
-      reason,
-      message: `${message}. If it stays Ready, the voter that it is connected to ${older}`,
-    });
-  }
-  return boardErrorToApi(refusal);
 }
 
 async function forwardToBoard(client: ByteLink, stream: BoardStream): Promise<void> {

@@ -1,6 +1,5 @@
 /** Opens routes to a board: WebSockets to a voter of the kubeconfig, which relays them. */
 import type { WebSocket } from "ws";
-import { ApiError } from "#api/api-error.ts";
 import { webSocketLink } from "#apiserver/streams/websocket/websocket-link.ts";
 import type { AdministratorFiles } from "#cli/cli-actions.ts";
 import { UsageError } from "#lib/errors.ts";
@@ -34,7 +33,7 @@ export class VoterRoutes {
     this.#servers = [fleet.server, ...fleet.servers.filter((server) => server !== fleet.server)];
   }
 
-  /** Throws `ApiError` for a refusal, and `UsageError` if no voter can serve the path. The next call tries another voter. */
+  /** Throws `ApiError` for a refusal. The next call tries another voter. */
   async open(path: string, signal: AbortSignal): Promise<Route> {
     if (this.#hasFailed) await this.#changeVoter();
     const [server] = this.#servers;
@@ -42,7 +41,7 @@ export class VoterRoutes {
       return await this.#openAt(server, path, signal);
     } catch (thrown) {
       this.#hasFailed = true;
-      throw explainFailure(server, thrown);
+      throw thrown;
     }
   }
 
@@ -101,14 +100,4 @@ function terminateWhenSilent(socket: WebSocket, onSilence: () => void): void {
   }, pingMs);
   socket.on("message", noteAnswer).on("pong", noteAnswer);
   socket.once("close", () => clearInterval(timer));
-}
-
-function explainFailure(server: string, thrown: unknown): unknown {
-  if (!(thrown instanceof ApiError)) return thrown;
-  // A voter of an earlier release does not have the path, and so asks for the right to get it.
-  if (thrown.message === ApiError.noSuchPath().message || thrown.message.includes("cannot get path")) {
-    const problem = `the voter at ${server} runs an older release, without ssh and tunnels`;
-    return new UsageError(`${problem}: upgrade the fleet with \`bramble upgrade\``, { cause: thrown });
-  }
-  return thrown;
 }

@@ -5,7 +5,7 @@ import { timeZoneAnnotation } from "#api/board-labels.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { nextVersionAnnotation } from "#api/pod-references.ts";
 import type { SliceObject } from "#protocol/board-link.ts";
-import { mayStopCondition, stopRequestAnnotation } from "../contract/busy/annotations.ts";
+import { mayStopCondition, passedTurnCondition, stopRequestAnnotation } from "../contract/busy/annotations.ts";
 import { nextVersionCondition } from "../contract/next-version.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import type { BoardRollouts, RolloutsOptions } from "./board-rollouts.ts";
@@ -74,6 +74,11 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
         type: mayStopCondition,
         isLasting: false,
         of: (pod) => rollouts?.stopRequests.conditionFor(pod.metadata.uid ?? ""),
+      },
+      {
+        type: passedTurnCondition,
+        isLasting: false,
+        of: (pod) => rollouts?.stopRequests.passedTurnFor(pod.metadata.uid ?? ""),
       },
     ],
     neededImages: () =>

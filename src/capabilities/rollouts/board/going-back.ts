@@ -15,7 +15,7 @@ import { epochMs } from "#lib/dates.ts";
 import type { Fault } from "#lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
 import { sameJson } from "#lib/same-json.ts";
-import { readTrialSettings } from "../contract/trial.ts";
+import { brokeLinkCondition, readTrialSettings } from "../contract/trial.ts";
 import { addStandInPod, owningDaemonSetKey, withSavedConfiguration } from "./good-pod.ts";
 import { firstStanding, isOnTrial, livePods, planLocalRollback, type SetFacts, type Verdict } from "./plan.ts";
 import { PodHistories } from "./pod-histories.ts";
@@ -274,10 +274,11 @@ function describeStandInFault(name: string, { good, standing }: SavedSet): Fault
   };
 }
 
-function rolledBackPodStatus({ reason, cause }: Verdict, nowMs: number): PodStatus {
+function rolledBackPodStatus({ reason, cause, brokeLink }: Verdict, nowMs: number): PodStatus {
   const notReady = { status: "False", reason: "PodFailed", lastTransitionTime: formatTime(nowMs) } as const;
   const conditions = ["ContainersReady", "Ready"].map((type) => ({ type, ...notReady }));
-  return { phase: "Failed", reason, message: cause, conditions };
+  const broke = brokeLink ? [{ type: brokeLinkCondition, status: "True" as const }] : [];
+  return { phase: "Failed", reason, message: cause, conditions: [...conditions, ...broke] };
 }
 
 /** Returns why the images cannot be fetched. Undefined during a download, which must not count as a failure. */

@@ -9,10 +9,10 @@ import { isConditionTrue } from "#api/meta/condition.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
 import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
+import { linkReturnedWords } from "#previous-release/contract/broken-link.ts";
 import {
   crashesMax,
   findCrashedContainer,
-  linkReturnedWords,
   readTrialSettings,
   wentBackInVainReason,
   wentBackReason,
@@ -40,6 +40,7 @@ const verdictSchema = z.object({
   cause: z.string(),
   /** The pod's `status.reason`. Absent until it is known whether stopping the pod has restored the connection. */
   reason: z.enum([wentBackReason, wentBackInVainReason]).optional(),
+  brokeLink: z.boolean().optional(),
 });
 export type Verdict = z.infer<typeof verdictSchema>;
 
@@ -170,6 +171,7 @@ function updateRollback(verdict: Verdict, { pods, link, backMs }: SetFacts): Ver
     return {
       ...verdict,
       reason: wentBackReason,
+      brokeLink: true,
       cause: `${cause}, and ${linkReturnedWords}, twice`,
     };
   if (backMs < linkBackMs) return verdict;

@@ -23,17 +23,15 @@ export function blamesRestoredVersion(kind: string, status: RolloutStatus, troub
   return failedOn === undefined || troubled.some(({ spec }) => spec.nodeName === failedOn);
 }
 
-/** Returns the failure that stopped or undid the rollout, or else the current version's first failure. */
+/** Returns the failure that stopped or undid the rollout, which comes first, or else the current version's first failure. */
 export function findMainFailure({
   phase,
   version,
   good,
-  message,
   undoing,
   failures = [],
 }: RolloutStatus): RolloutFailure | undefined {
-  const own = failures.filter((failure) =>
+  return failures.find((failure) =>
     phase === "Undone" || undoing !== undefined ? failure.version !== good : failure.version === version,
   );
-  return own.find(({ cause }) => (undoing ?? message)?.endsWith(cause)) ?? own[0];
 }

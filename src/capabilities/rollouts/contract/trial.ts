@@ -6,7 +6,9 @@
 import { z } from "zod";
 import type { Pod } from "#api/kinds/pod.ts";
 import { boardRestartsOf } from "#api/kinds/pod-disruption.ts";
+import { isConditionTrue } from "#api/meta/condition.ts";
 import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { tellsOfBrokenLink } from "#previous-release/contract/broken-link.ts";
 
 /**
  * Set on a DaemonSet's pod from its creation until its version is known to be good. Pods without it are good. The value
@@ -26,23 +28,21 @@ export function readTrialSettings(pod: Pod): Trial | undefined {
   return trialOrder.read(pod).value;
 }
 
-/**
- * `status.reason` of a failed pod that its board has replaced with the last good one. The message has the cause.
- * Boards of earlier releases add the last log lines.
- */
+/** `status.reason` of a failed pod that its board has replaced with the last good one. The message has the cause. */
 export const wentBackReason = "WentBack";
 /** `status.reason` of a pod that its board stopped during an outage, without proof that the pod was the cause. */
 export const wentBackInVainReason = "WentBackInVain";
 
-/** In the message of a pod that has broken its board's link. */
-export const linkReturnedWords = "the link returned after the pod was stopped";
+/** A pod's condition: its board has gone back from it, because the link returned twice after the pod was stopped. */
+export const brokeLinkCondition = "bramble.io/BrokeLink";
 
 /**
  * Whether the board has gone back from this pod for a cause that counts against the version. On a board that did not
  * work before, only a broken link does.
  */
 export function isVerdictOfBoard({ status }: Pod, wasBroken: boolean): boolean {
-  return status.reason === wentBackReason && (!wasBroken || status.message?.includes(linkReturnedWords) === true);
+  if (status.reason !== wentBackReason) return false;
+  return !wasBroken || isConditionTrue(status.conditions, brokeLinkCondition) || tellsOfBrokenLink(status.message);
 }
 
 export const crashesMax = 3;

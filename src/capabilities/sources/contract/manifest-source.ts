@@ -39,13 +39,17 @@ const appliedObjectSchema = define(
 );
 export type AppliedObject = z.infer<typeof appliedObjectSchema>;
 
-const earlierProjectSchema = define(
-  `${prefix}.EarlierProject`,
-  "A Compose project that an earlier release has applied.",
-  { name: requiredText, heldVersion: text },
-  { heldVersion: "A hash of the project while the source holds it back. Another hash ends that." },
+const appliedProjectSchema = define(
+  `${prefix}.AppliedProject`,
+  "A Compose project that a source has applied.",
+  { name: requiredText, files: requiredText, variables: requiredText, objects: text },
+  {
+    files: "A digest of the project's files.",
+    variables: "A digest of its variables from Secrets, and of its services' names.",
+    objects: "A digest of the objects that these were converted to, if that is known.",
+  },
 );
-export type EarlierProject = z.infer<typeof earlierProjectSchema>;
+export type AppliedProject = z.infer<typeof appliedProjectSchema>;
 
 const manifestSourceSchema = define(
   `${prefix}.ManifestSource`,
@@ -62,8 +66,9 @@ const manifestSourceSchema = define(
         origin: text,
         appliedTime: time,
         objects: z.array(appliedObjectSchema).optional(),
-        earlierProjects: z.array(earlierProjectSchema).optional(),
+        projects: z.array(appliedProjectSchema).optional(),
         files: z.array(z.string()).optional(),
+        heldRevision: text,
         syncRequest: text,
         conditions: mapList(conditionSchema, "type").optional(),
       },
@@ -72,8 +77,9 @@ const manifestSourceSchema = define(
         origin: "The repository and branch of that commit, or the board and folder.",
         appliedTime: "When that revision was first applied.",
         objects: "The objects that the source has applied, and may prune.",
-        earlierProjects: "The Compose projects that still run as an earlier release has converted them.",
+        projects: "The Compose projects. Each is converted again only when its files or variables change.",
         files: "The files that those objects come from. A revision in which one is no longer a manifest is held back.",
+        heldRevision: "The revision that is not applied until a person accepts it with `bramble.io/accept`.",
         syncRequest: "The value that the annotation `bramble.io/sync` had when the last finished check began.",
         conditions: "`Synced`, with the file and line of a mistake.",
       },

@@ -5,35 +5,24 @@ import type { KubeApi } from "#dashboard/link/kube-api.ts";
 import { ActionButton, useIsAllowed } from "#dashboard/parts/actions.tsx";
 import { Ago, Badge } from "#dashboard/parts/figures.tsx";
 import { Facts } from "#dashboard/parts/page.tsx";
-import { useAnswer } from "#dashboard/parts/use-answer.tsx";
 import { hrefOf } from "#dashboard/routes.ts";
 import { startSentence } from "#dashboard/state/format-values.ts";
 import type { Tone } from "#dashboard/state/tone.ts";
 import { session } from "#dashboard/store.ts";
 import { ObjectEvents } from "#dashboard/views/event-list.tsx";
-import { acceptAnnotation } from "../contract/annotations.ts";
+import { acceptAnnotation, formatAcceptCommand } from "../contract/annotations.ts";
 import { ChangeSourceForm, RemoveSourceForm } from "./source-forms.tsx";
 import { SourceObjects } from "./source-objects.tsx";
-import {
-  buildSourceAction,
-  canSyncSource,
-  listChangeRights,
-  patchSource,
-  type Source,
-  syncSource,
-} from "./source-requests.ts";
+import { buildSourceAction, listChangeRights, patchSource, type Source, syncSource } from "./source-requests.ts";
 
 interface SourceProps {
   readonly source: Source;
   readonly onChanged: () => void;
 }
 
-/** The leader holds back a risky commit, and ends its message with the command that accepts it. */
-const acceptCommand = new RegExp(String.raw`(?: run:)? bramble annotate .* ${acceptAnnotation}=(\w+)$`);
-
 export function SourceCard({ source, onChanged }: SourceProps) {
   const { metadata, spec } = source;
-  const { tone, state, message } = describeState(source);
+  const { tone, state, message, held } = describeState(source);
   const form = useSignal<"change" | "remove" | undefined>(undefined);
   const showsEvents = useSignal(false);
   const mayChange = useIsAllowed(...listChangeRights(source));
@@ -74,7 +63,9 @@ export function SourceCard({ source, onChanged }: SourceProps) {
       {form.value === "change" && <ChangeSourceForm source={source} onClose={close} />}
       {form.value === "remove" && <RemoveSourceForm source={source} onClose={close} />}
       <p class={tone === "bad" ? "notice tone-bad" : "notice tone-quiet"} role="status">
-        {mayChange ? message.replace(acceptCommand, " choose Accept.") : message}
+        {mayChange && held !== undefined
+          ? message.replace(formatAcceptCommand(metadata, held), "choose Accept.")
+          : message}
       </p>
       {spec.git !== undefined && (
         <p>
@@ -93,14 +84,23 @@ export function SourceCard({ source, onChanged }: SourceProps) {
   );
 }
 
-function describeState({ metadata, spec, status }: Source): { tone: Tone; state: string; message: string } {
+interface State {
+  readonly tone: Tone;
+  readonly state: string;
+  readonly message: string;
+  /** The revision that waits for a person. */
+  readonly held?: string | undefined;
+}
+
+function describeState({ metadata, spec, status }: Source): State {
   const [condition] = status.conditions;
   if (spec.suspend === true)
     return { tone: "warning", state: "Suspended", message: "Nothing is fetched or repaired until you resume it." };
   if (condition === undefined || condition.observedGeneration !== metadata.generation)
     return { tone: "busy", state: "Checking", message: "The leader is reading the manifests." };
   const message = startSentence((condition.message ?? "").replaceAll("`", ""));
-  return { tone: condition.status === "True" ? "good" : "bad", state: condition.reason ?? "Unknown", message };
+  const held = status.heldRevision && shortRevision(status.heldRevision);
+  return { tone: condition.status === "True" ? "good" : "bad", state: condition.reason ?? "Unknown", message, held };
 }
 
 function SourceFacts({ source: { metadata, spec, status } }: Pick<SourceProps, "source">) {
@@ -137,9 +137,7 @@ function SteeringButtons({ source, onChanged }: SourceProps) {
   const { name } = metadata;
   const action = buildSourceAction("patch", metadata);
   const isSuspended = spec.suspend === true;
-  const canSync = useAnswer((api) => canSyncSource(api, metadata), metadata.uid).value === true;
-  const { message } = describeState(source);
-  const [, held] = acceptCommand.exec(message) ?? [];
+  const { held } = describeState(source);
   const send = (request: (api: KubeApi) => Promise<void>) => async () =>
     session.value && request(session.value.api).finally(onChanged);
   return (
@@ -156,7 +154,7 @@ function SteeringButtons({ source, onChanged }: SourceProps) {
           }}
         />
       )}
-      {!isSuspended && canSync && (
+      {!isSuspended && (
         <ActionButton
           label="Sync now"
           action={action}

@@ -1,7 +1,6 @@
 /** Reads and steers ManifestSources through the API. Each request throws `ApiError`. */
 import { z } from "zod";
 import { apiPath } from "#api/api-path.ts";
-import { hasStatus, httpStatus } from "#api/send-request.ts";
 import type { Action, KubeApi } from "#dashboard/link/kube-api.ts";
 import { listAll } from "#dashboard/link/list-objects.ts";
 import { pause } from "#dashboard/link/pause.ts";
@@ -26,6 +25,7 @@ const sourceSchema = z.object({
   status: z.object({
     revision: text,
     appliedTime: text,
+    heldRevision: text,
     syncRequest: text,
     objects: z.array(z.object({ kind: z.string(), namespace: text, name: z.string(), file: text })).default([]),
     conditions: z
@@ -50,17 +50,6 @@ async function fetchSource(api: KubeApi, source: SourceName): Promise<Source> {
 
 export function patchSource(api: KubeApi, source: SourceName, patch: object): Promise<void> {
   return api.mergePatch(apiPath({ ...source, resource }), patch);
-}
-
-/** Whether the API would accept `syncSource`. It refuses while a voter has an older release. */
-export async function canSyncSource(api: KubeApi, source: SourceName): Promise<boolean> {
-  const path = apiPath({ ...source, resource });
-  const body = { metadata: { annotations: { [syncAnnotation]: "trial" } } };
-  const contentType = "application/merge-patch+json";
-  return api.request({ method: "PATCH", path, query: { dryRun: "All" }, contentType, body }).then(
-    () => true,
-    (error: unknown) => !hasStatus(error, httpStatus.forbidden),
-  );
 }
 
 /** Asks the leader to check the source at once, and waits for the result. Throws `UsageError` if that takes long. */

@@ -17,10 +17,10 @@ import { isConflict } from "#client/refusal.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { UsageError } from "#lib/errors.ts";
 import type { AppliedObject, ManifestSource } from "../contract/manifest-source.ts";
-import { isOfHeldProject, planHeldObject } from "./hold-projects.ts";
+import { type HeldProjects, isOfHeldProject, planHeldObject } from "./held-projects.ts";
 import { findImmutableFields, removeForReplacement } from "./immutable-change.ts";
 import { type FilledManifest, findVariable, replaceVariables, withoutVariables } from "./manifest-variables.ts";
-import { type Holding, type Round, rollbackReason, toApplyConfiguration } from "./plan.ts";
+import { type Round, rollbackReason, toApplyConfiguration } from "./plan.ts";
 import type { SourceSecrets } from "./ports.ts";
 import type { Located, SourceObjects } from "./source-objects.ts";
 
@@ -35,7 +35,7 @@ export interface RoundOptions {
   /** Whether this revision has been applied before. Any change then repairs a manual edit. */
   readonly isRepair: boolean;
   readonly variables: SourceSecrets["variables"];
-  readonly holding?: Holding;
+  readonly held?: HeldProjects;
   readonly record: (event: EventDetails) => void;
   /** Yields to the event loop, so that the leader can do other work. */
   readonly pause: () => Promise<void>;
@@ -162,8 +162,10 @@ async function applyObject(options: RoundOptions, manifest: FilledManifest, loca
       return;
     }
     refuseIfOwnedByOtherSource(options, ref, live);
-    const isHeld = isOfHeldProject(options.holding, manifest.object);
-    const wanted = isHeld ? planHeldObject(manifest.object, live, hasApplied(options.source, ref)) : manifest.object;
+    const isHeld = isOfHeldProject(options.held, manifest.object);
+    const wanted = isHeld
+      ? planHeldObject(options.held, manifest.object, live, hasApplied(options.source, ref))
+      : manifest.object;
     if (wanted === undefined) return;
     const configuration = toApplyConfiguration(wanted, ref.namespace, objectKey(options.source));
     // A new revision counts as another apply of a Compose file, which runs a failed one-shot service again.
@@ -267,7 +269,7 @@ async function pruneRemovedObjects(options: RoundOptions, earlier: readonly Appl
       if (located !== undefined) names.set(ref, located.ref.name);
       const live = located && (await objects.find(located));
       if (located === undefined || live?.metadata.annotations?.[sourceAnnotation] !== objectKey(source)) return;
-      if (isOfHeldProject(options.holding, live)) remaining.push(ref);
+      if (isOfHeldProject(options.held, live)) remaining.push(ref);
       else own.push({ ...located, ref, live });
     });
   const plan = planPrune(own, progress.uids);

@@ -1,43 +1,32 @@
 /** Holds back a revision whose objects are missing only because their file is no longer read as a manifest. Pure. */
 
+import { judgeUnrecordedFiles } from "#migrations/contract/unrecorded-files.ts";
 import type { AppliedObject, ManifestSource } from "../contract/manifest-source.ts";
 import type { Snapshot } from "./ports.ts";
 
-/** Describes the objects that the revision may have lost by accident, and the cause; undefined if there are none. */
-export function describeLostObjects(snapshot: Snapshot, source: ManifestSource): string | undefined {
-  const cause = findUnreadFile(snapshot, source.status);
-  const [first, ...more] = cause === undefined ? [] : listMissingObjects(snapshot, source);
-  if (first === undefined) return undefined;
-  return `it lacks the ${first.kind} ${first.name}${more.length > 0 ? ` and ${more.length} more` : ""}, and ${cause}`;
+/** Describes the objects that the revision may have lost by accident, the cause and the remedies. */
+export function describeFileRisk(snapshot: Snapshot, source: ManifestSource): string | undefined {
+  const { files, objects, revision } = source.status;
+  const unrecorded =
+    files === undefined && objects !== undefined
+      ? judgeUnrecordedFiles(snapshot, revision, source.spec.git === undefined)
+      : undefined;
+  const cause = files === undefined ? unrecorded?.lossCause : findUnreadFile(snapshot, files);
+  // After a failure nothing is pruned, and the objects of the failed project are missing for a known reason.
+  const [first, ...more] =
+    cause === undefined || snapshot.failures.length > 0 ? [] : listMissingObjects(snapshot, source);
+  if (first === undefined) return unrecorded?.restartRisk;
+  return `it lacks the ${first.kind} ${first.name}${more.length > 0 ? ` and ${more.length} more` : ""}, and ${cause}. Correct the files, or accept the loss of these objects`;
 }
 
-/**
- * Returns a kustomization that an earlier release has ignored while it applied the files beside it. Building it may
- * change pods. An upgrade changes a folder's revision, so a folder counts as unchanged.
- */
-export function findIgnoredKustomization({ revision, kustomizations }: Snapshot, { spec, status }: ManifestSource) {
-  const isOfEarlierRelease = status.objects !== undefined && status.files === undefined;
-  return isOfEarlierRelease && (spec.git === undefined || revision === status.revision) ? kustomizations[0] : undefined;
-}
-
-function findUnreadFile(
-  { revision, passedOver, kustomizations, files: present }: Snapshot,
-  { files, revision: applied }: ManifestSource["status"],
-): string | undefined {
-  if (files !== undefined) {
-    const hadObjects = (path: string) =>
-      files.some((file) => path === "." || file === path || file.startsWith(`${path}/`));
-    const found = passedOver.find(({ path }) => hadObjects(path));
-    if (found !== undefined) return `${found.path}, which had objects before, is passed over (${found.why})`;
-    const gone = files.find((file) => !present.includes(file));
-    const damaged = gone === undefined ? undefined : passedOver.find(({ mayBeManifest }) => mayBeManifest);
-    return damaged && `${damaged.path}, which may be ${gone} under a new name, is passed over (${damaged.why})`;
-  }
-  // Earlier releases did not record the files. They ran no Kustomize, and stopped at a file that they could not read,
-  // except in the folder of a Compose project.
-  if (kustomizations.length > 0) return `${kustomizations[0]} is now built, which earlier releases did not do`;
-  const [found] = revision === applied ? [] : passedOver.filter(({ isOfProject }) => !isOfProject);
-  return found && `${found.path}, which may have had objects before, is passed over (${found.why})`;
+function findUnreadFile({ passedOver, files: present }: Snapshot, files: readonly string[]): string | undefined {
+  const hadObjects = (path: string) =>
+    files.some((file) => path === "." || file === path || file.startsWith(`${path}/`));
+  const found = passedOver.find(({ path }) => hadObjects(path));
+  if (found !== undefined) return `${found.path}, which had objects before, is passed over (${found.why})`;
+  const gone = files.find((file) => !present.includes(file));
+  const damaged = gone === undefined ? undefined : passedOver.find(({ mayBeManifest }) => mayBeManifest);
+  return damaged && `${damaged.path}, which may be ${gone} under a new name, is passed over (${damaged.why})`;
 }
 
 function listMissingObjects(snapshot: Snapshot, { metadata, status }: ManifestSource): AppliedObject[] {

@@ -10,15 +10,15 @@ import { shortRevision } from "#api/rules/manifests/short-revision.ts";
 import { undoneAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { toOneLine } from "#lib/one-line.ts";
-import { acceptAnnotation, syncAnnotation } from "../contract/annotations.ts";
+import { acceptAnnotation, formatAcceptCommand, syncAnnotation } from "../contract/annotations.ts";
 import {
   type AppliedObject,
-  type EarlierProject,
+  type AppliedProject,
   type ManifestSource,
   syncedCondition,
   undoneReason,
 } from "../contract/manifest-source.ts";
-import { describeLostObjects, findIgnoredKustomization, listAppliedFiles } from "./lost-objects.ts";
+import { describeFileRisk, listAppliedFiles } from "./lost-objects.ts";
 import { type PassedOver, type Snapshot, SourceError } from "./ports.ts";
 
 export function revisionName({ spec }: ManifestSource, revision: string): string {
@@ -28,10 +28,6 @@ export function revisionName({ spec }: ManifestSource, revision: string): string
 export function isAccepted({ metadata }: ManifestSource, revision: string): boolean {
   const accepted = metadata.annotations?.[acceptAnnotation] ?? "";
   return accepted.length >= 7 && revision.startsWith(accepted);
-}
-
-export function formatAcceptCommand({ metadata }: ManifestSource, revision: string): string {
-  return `bramble annotate -n ${metadata.namespace} manifestsource ${metadata.name} --overwrite ${acceptAnnotation}=${shortRevision(revision)}`;
 }
 
 /** Returns the metadata without a used approval, or undefined. An approval must not apply to a later empty folder. */
@@ -46,56 +42,40 @@ export function findApprovalError(snapshot: Snapshot, source: ManifestSource): S
   const { revision, objects, isRewritten } = snapshot;
   if (isAccepted(source, revision)) return undefined;
   const shown = revisionName(source, revision);
-  const accept = formatAcceptCommand(source, revision);
+  const accept = formatAcceptCommand(source.metadata, revision);
   const risk = describeFileRisk(snapshot, source);
   if (risk !== undefined)
-    return new SourceError("InvalidManifest", `${shown} is not applied, because ${risk}: ${accept}`);
+    return new SourceError("InvalidManifest", `${shown} is not applied, because ${risk}: ${accept}`, revision);
   const hasObjects = status.objects?.some(({ leftOver }) => !leftOver) === true;
   if (revision === status.revision && (objects.length > 0 || !hasObjects)) return undefined;
   if (objects.length === 0) {
-    const remedy = !hasObjects ? "" : `. To remove all objects of this source, run: ${accept}`;
+    const remedy = !hasObjects ? "" : `. To remove all objects of this source, accept it: ${accept}`;
     const place = spec.folder ?? spec.git?.path ?? "the repository";
     return new SourceError(
       "Empty",
       `${shown} has no objects in ${place}: check the path, or add manifests${describePassedOver(snapshot.passedOver)}${remedy}`,
+      hasObjects ? revision : undefined,
     );
   }
   if (isRewritten === true)
     return new SourceError(
       "Rewritten",
       `${shown} is not applied, because its recent history lacks the applied ${revisionName(source, status.revision ?? "")}, as after a forced push. Restore the branch, or accept the commit: ${accept}`,
+      revision,
     );
   return findOlderCopyError(snapshot, source);
 }
 
 /** A new leader reads the folder on its own board, whose copy may be older than the one that was applied. */
-function findOlderCopyError({ revision, origin, changedMs, projects }: Snapshot, source: ManifestSource) {
+function findOlderCopyError({ revision, origin, changedMs }: Snapshot, source: ManifestSource) {
   const { spec, status } = source;
   const isOtherCopy = origin !== status.origin && status.origin?.endsWith(`:${spec.folder}`) === true;
   if (!isOtherCopy || changedMs === undefined || changedMs >= (parseTime(status.appliedTime ?? "") ?? 0))
     return undefined;
-  // Earlier releases recorded no files, and gave the same Compose files another revision. The message does not offer to
-  // accept the revision, because that would also restart the projects that are held.
-  if (projects !== undefined && status.files === undefined)
-    return new SourceError(
-      "Outdated",
-      `${origin} cannot be compared with ${status.origin}, whose Compose files an earlier release has applied. Make sure that it has the same files, and then run on its board: touch ${spec.folder}`,
-    );
   return new SourceError(
     "Outdated",
-    `${origin} is older than the manifests that were applied from ${status.origin}. Copy those to every voter, or accept the older ones: ${formatAcceptCommand(source, revision)}`,
-  );
-}
-
-/** Describes how reading the files in another way than before would harm objects, and the remedies. */
-function describeFileRisk(snapshot: Snapshot, source: ManifestSource): string | undefined {
-  // After a failure nothing is pruned, and the objects of the failed project are missing for a known reason.
-  const lost = snapshot.failures.length === 0 ? describeLostObjects(snapshot, source) : undefined;
-  if (lost !== undefined) return `${lost}. Correct the files, or accept the loss of these objects`;
-  const ignored = findIgnoredKustomization(snapshot, source);
-  return (
-    ignored &&
-    `earlier releases did not build ${ignored}, and building it may restart pods. Add its name to spec.exclude to go on as before, or accept it`
+    `${origin} is older than the manifests that were applied from ${status.origin}. Copy those to every voter, or accept the older ones: ${formatAcceptCommand(source.metadata, revision)}`,
+    revision,
   );
 }
 
@@ -152,15 +132,6 @@ export function rollbackReason(configuration: PlainObject, live: PlainObject | u
   return template !== undefined && template === applied ? why : undefined;
 }
 
-/** The Compose projects that an earlier release has applied. */
-export interface Holding {
-  readonly earlierProjects: readonly EarlierProject[];
-  /** For each held project: that it is held, and then what will behave otherwise. */
-  readonly messages: readonly string[];
-  /** The Secrets of held services whose workload was deleted. It is created again by today's rules, and needs them. */
-  readonly needed?: ReadonlySet<PlainObject>;
-}
-
 /** The result of applying one revision. */
 export interface Round {
   readonly objects: readonly AppliedObject[];
@@ -172,13 +143,14 @@ export interface Round {
   readonly notes?: readonly string[];
   /** Notes on variables that stay text, and on the instructions for other tools, each with file and line. */
   readonly remarks?: readonly string[];
-  readonly holding?: Holding;
+  readonly projects?: readonly AppliedProject[];
 }
 
 export interface SyncCondition {
   readonly status: "True" | "False" | "Unknown";
   readonly reason: string;
   readonly message: string;
+  readonly heldRevision?: string | undefined;
 }
 
 function describePassedOver([first, ...more]: readonly PassedOver[]): string {
@@ -187,7 +159,7 @@ function describePassedOver([first, ...more]: readonly PassedOver[]): string {
 }
 
 export function roundToCondition(shown: string, round: Round, passedOver: readonly PassedOver[]): SyncCondition {
-  const { objects, failures, undone, notes = [], remarks = [], holding } = round;
+  const { objects, failures, undone, notes = [], remarks = [] } = round;
   const summarizeMessages = ([first, ...more]: readonly string[], lengthMax = 700) =>
     toOneLine(first ?? "", lengthMax) + (more.length > 0 ? ` (and ${more.length} more: see the source's events)` : "");
   if (failures.length > 0 && undone.length > 0)
@@ -213,18 +185,17 @@ export function roundToCondition(shown: string, round: Round, passedOver: readon
   const noted =
     notes.length === 0 ? "" : `. \`bramble convert\` shows all notes on Compose files: ${summarizeMessages(notes)}`;
   const remarked = remarks.length === 0 ? "" : `. ${summarizeMessages(remarks, 400)}`;
-  const held = holding?.messages.length ? `. ${summarizeMessages(holding.messages)}` : "";
   return {
     status: "True",
     reason: "Synced",
-    message: `${shown} is applied: ${count}${held}${remarked}${describePassedOver(passedOver)}${noted}`,
+    message: `${shown} is applied: ${count}${remarked}${describePassedOver(passedOver)}${noted}`,
   };
 }
 
 /** Builds the status. It omits the time of the last check, so that an unchanged source causes no write. */
 export function buildSourceStatus(
   { metadata, status }: ManifestSource,
-  verdict: SyncCondition,
+  { heldRevision, ...verdict }: SyncCondition,
   applied: { readonly snapshot: Snapshot; readonly round: Round } | undefined,
   nowMs: number,
 ): ManifestSource["status"] {
@@ -233,8 +204,9 @@ export function buildSourceStatus(
   const condition = { type: syncedCondition, ...verdict, message, observedGeneration: metadata.generation };
   const conditions = withCondition(status.conditions, condition, now);
   const syncRequest = metadata.annotations?.[syncAnnotation];
-  const checked = { ...(syncRequest && { syncRequest }), conditions };
-  if (applied === undefined) return { ...status, ...checked };
+  const checked = { ...(syncRequest && { syncRequest }), ...(heldRevision && { heldRevision }), conditions };
+  const { heldRevision: _, ...before } = status;
+  if (applied === undefined) return { ...before, ...checked };
   const { snapshot, round } = applied;
   const { revision, origin } = snapshot;
   const appliedTime = revision === status.revision ? status.appliedTime : now;
@@ -244,7 +216,7 @@ export function buildSourceStatus(
     origin,
     appliedTime,
     ...(round.objects.length > 0 && { objects: [...round.objects] }),
-    ...(round.holding?.earlierProjects.length && { earlierProjects: [...round.holding.earlierProjects] }),
+    ...(round.projects?.length && { projects: [...round.projects] }),
     ...(round.objects.length > 0 && files !== undefined && { files }),
     ...checked,
   };

@@ -3,7 +3,6 @@
 import type { ApiTransport } from "#api/exchange.ts";
 import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
 import type { ServiceNames } from "#capabilities/compose/contract/convert/conversion.ts";
-import type { RuleChange } from "#capabilities/compose/contract/earlier-rules.ts";
 import type { ProjectServices } from "#capabilities/compose/contract/name-services.ts";
 import type { ProjectObjects } from "#capabilities/compose/contract/separate-project.ts";
 import type { GitManifests } from "../contract/manifest-source-spec.ts";
@@ -29,7 +28,12 @@ export interface SourceSecrets {
   /** The key files for SOPS; undefined if the source names no Secret for them. */
   readonly ageKeys?: { readonly secretName: string; readonly texts: readonly string[] };
   /** Variables for the files in and below a folder. Later ones override earlier ones. */
-  readonly variables: readonly { readonly path: string; readonly values: readonly (readonly [string, string])[] }[];
+  readonly variables: readonly {
+    readonly path: string;
+    readonly values: readonly (readonly [string, string])[];
+    /** The uid of their Secret. Only its readers know that, so it salts the digests of the values. */
+    readonly uid?: string | undefined;
+  }[];
 }
 
 /** The settings of a source that decide how its files become objects. */
@@ -60,8 +64,8 @@ export interface SourceProject extends ProjectServices, Pick<ProjectObjects, "sh
   readonly objects: readonly PlacedObject[];
   /** Notes on settings that have no effect, each with file and line. */
   readonly notes: readonly string[];
-  /** The settings that behave otherwise than under earlier releases, each with file and line. */
-  readonly changes: readonly RuleChange[];
+  /** Digests of the files that the conversion has read, and of its variables and names. They have no salt. */
+  readonly inputs: { readonly files: string; readonly variables: string };
   /** The same project, converted for a namespace of its own. Its `key` is that namespace's name. */
   readonly alone?: SourceProject & { readonly folder: string };
 }
@@ -114,9 +118,12 @@ export class SourceError extends Error {
     | "Rewritten"
     | "Outdated"
     | "Empty";
+  /** The revision, if a person may accept it all the same. */
+  readonly heldRevision: string | undefined;
 
-  constructor(reason: SourceError["reason"], message: string) {
+  constructor(reason: SourceError["reason"], message: string, heldRevision?: string) {
     super(message);
+    this.heldRevision = heldRevision;
     this.reason = reason;
   }
 }

@@ -6,6 +6,7 @@ import { projectLabel } from "#capabilities/compose/contract/annotations.ts";
 import { findSalt, saltContent } from "#capabilities/compose/contract/salt-content.ts";
 import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
 import type { ApiClient } from "#client/api-client.ts";
+import type { SourceProject } from "./ports.ts";
 
 export class ProjectSalts {
   readonly #client: ApiClient;
@@ -18,32 +19,36 @@ export class ProjectSalts {
     this.#createSalt = createSalt;
   }
 
-  /** Returns `objects`, in which those of the projects with these keys are salted. */
-  async saltProjects(
-    objects: readonly PlacedObject[],
-    keys: readonly string[],
-    signal: AbortSignal,
-  ): Promise<readonly PlacedObject[]> {
-    const replaced = new Map<PlacedObject | undefined, PlacedObject>();
-    for (const key of keys) {
-      const own = objects.filter(({ object }) => readProjectLabel(object) === key);
-      const namespace = own.find(({ object }) => object.kind === "Secret")?.object.metadata.namespace;
-      if (namespace === undefined) continue;
-      const salted = await saltContent(own, await this.#chooseSalt(namespace, key, signal));
-      for (const [index, each] of salted.entries())
-        replaced.set(own[index], { ...each, name: each.object.metadata.name ?? "" });
-    }
-    return objects.map((each) => replaced.get(each) ?? each);
+  /** Returns the salt of the project's Secrets; undefined if it has none. Without `mayCreate`, none is made. */
+  async find({ key, objects }: SourceProject, mayCreate: boolean, signal: AbortSignal): Promise<string | undefined> {
+    const namespace = objects.find(({ object }) => object.kind === "Secret")?.object.metadata.namespace;
+    if (namespace === undefined) return undefined;
+    const salt =
+      this.#salts.get(key) ??
+      (await this.#readSalt(namespace, key, signal)) ??
+      (mayCreate ? this.#createSalt() : undefined);
+    if (salt !== undefined) this.#salts.set(key, salt);
+    return salt;
   }
 
-  async #chooseSalt(namespace: string, key: string, signal: AbortSignal): Promise<string> {
-    const known = this.#salts.get(key);
-    if (known !== undefined) return known;
+  async #readSalt(namespace: string, key: string, signal: AbortSignal): Promise<string | undefined> {
     const labelSelector = `${projectLabel}=${key}`;
     const { items } = await this.#client.list(secretResource, { namespace, labelSelector }, signal);
     const secrets = items.map((item) => plainObjectSchema.parse(item));
-    const salt = findSalt(key, secrets) ?? this.#createSalt();
-    this.#salts.set(key, salt);
-    return salt;
+    return findSalt(key, secrets);
   }
+}
+
+/** Returns `objects`, in which those of the project with this key are salted. */
+export async function saltProject(
+  objects: readonly PlacedObject[],
+  key: string,
+  salt: string,
+): Promise<readonly PlacedObject[]> {
+  const own = objects.filter(({ object }) => readProjectLabel(object) === key);
+  const salted = await saltContent(own, salt);
+  const replaced = new Map(
+    salted.map((each, index) => [own[index], { ...each, name: each.object.metadata.name ?? "" }]),
+  );
+  return objects.map((each) => replaced.get(each) ?? each);
 }

@@ -10,8 +10,10 @@ export async function readSourceSecrets(
   getSecret: (name: string) => Promise<Secret>,
 ): Promise<SourceSecrets> {
   const variables: SourceSecrets["variables"][number][] = [];
-  for (const { secretName, path = "." } of variablesFrom)
-    variables.push({ path, values: decodeValues(await getSecret(secretName), () => true) });
+  for (const { secretName, path = "." } of variablesFrom) {
+    const secret = await getSecret(secretName);
+    variables.push({ path, values: decodeValues(secret, () => true), uid: secret.metadata.uid });
+  }
   if (decryption === undefined) return { variables };
   const { secretName } = decryption;
   const keys = decodeValues(await getSecret(secretName), (key) => key.endsWith(".agekey"));

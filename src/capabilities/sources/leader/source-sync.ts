@@ -10,9 +10,10 @@ import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-clai
 import { secretResource } from "#api/kinds/secret.ts";
 import { serviceAccountResource } from "#api/kinds/service-account.ts";
 import { type PlainObject, plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
+import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
 import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { shortRevision } from "#api/rules/manifests/short-revision.ts";
-import { workloadKinds } from "#capabilities/compose/contract/workload-data.ts";
+import { parseWorkloads, workloadKinds } from "#capabilities/compose/contract/workload-data.ts";
 import { done, type Outcome } from "#client/controller.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { type EventDetails, EventRecorder } from "#client/event-recorder.ts";
@@ -26,7 +27,7 @@ import { sameJson } from "#lib/same-json.ts";
 import { type ManifestSource, manifestSourceResource, undoneReason } from "../contract/manifest-source.ts";
 import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
 import { applyRound, hasApplied, type RoundOptions } from "./apply-round.ts";
-import { holdProjects, isHeldProject, listUnreadProjects, type PlacedProjects } from "./hold-projects.ts";
+import { buildProjectRecord, describeHeldProject, findHeldRecord, listUnreadRecords } from "./held-projects.ts";
 import { type PlacementFacts, placeProjects } from "./place-projects.ts";
 import {
   buildSourceStatus,
@@ -37,8 +38,15 @@ import {
   type SyncCondition,
   withoutApproval,
 } from "./plan.ts";
-import { type ReadSettings, type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
-import { ProjectSalts } from "./project-salts.ts";
+import {
+  type ReadSettings,
+  type Snapshot,
+  SourceError,
+  type SourcePorts,
+  type SourceProject,
+  type SourceReader,
+} from "./ports.ts";
+import { ProjectSalts, saltProject } from "./project-salts.ts";
 import { type Namespace, nameProjectServices, type Separation, separateProjects } from "./separate-projects.ts";
 import { SourceObjects } from "./source-objects.ts";
 import { readSourceSecrets } from "./source-secrets.ts";
@@ -51,6 +59,12 @@ const eventsMax = 10;
 const notesMax = 20;
 /** Allows one apply at a time per namespace, so that two sources cannot both take the same free claim name. */
 const projectRounds = new KeyedMutex();
+
+interface PlacedProject {
+  readonly project: SourceProject;
+  /** The claims and workloads of its namespace. */
+  readonly live: readonly PlainObject[];
+}
 
 export class SourceSync {
   readonly uid: string;
@@ -95,8 +109,8 @@ export class SourceSync {
       snapshot = await this.#readSnapshot(source, signal);
     } catch (thrown) {
       if (!(thrown instanceof SourceError)) throw thrown;
-      const { reason, message } = thrown;
-      return this.#writeStatus(source, { status: "False", reason, message }, undefined, signal);
+      const { reason, message, heldRevision } = thrown;
+      return this.#writeStatus(source, { status: "False", reason, message, heldRevision }, undefined, signal);
     }
     // A fetch may take minutes. A source that was deleted, suspended or changed meanwhile is already in the queue again.
     const current = this.#cachedSource(source);
@@ -195,38 +209,59 @@ export class SourceSync {
         pausedMs = clock.monotonicMs();
       },
     };
-    if (snapshot.projects === undefined) {
-      const holding = { earlierProjects: listUnreadProjects(source, snapshot), messages: [] };
+    if (snapshot.projects === undefined)
       return applyRound(options, snapshot.objects, snapshot.failures).then((round) => ({
         ...withWarnings(round, snapshot),
-        holding,
+        projects: listUnreadRecords(source, snapshot),
       }));
-    }
     return projectRounds.run(namespace, async () => {
       const facts = await this.#readPlacementFacts(source, snapshot, signal);
       const { live } = facts;
       const isOwnSource = (key: string) => this.#isOwnSource(source, key);
       const parts: Separation[] = [];
-      const places: PlacedProjects[] = [];
+      const places: PlacedProject[] = [];
       for (const [name, part] of placeProjects(snapshot, facts)) {
         const there = name === namespace ? live : await this.#listClaimsAndWorkloads(name, signal);
         const separation = await separateInNamespace(options, part, { name, live: there, isOwnSource });
         parts.push(separation);
-        const objects = separation.objects.map(({ object }) => object);
-        places.push({ projects: part.projects ?? [], objects, live: there });
+        places.push(...(part.projects ?? []).map((project) => ({ project, live: there })));
       }
       for (const message of parts.flatMap(({ warnings }) => warnings).slice(0, notesMax))
         this.#recordEvent(source, { type: "Warning", reason: "ComposeNote", message });
       const failures = parts.flatMap((part) => part.failures);
-      const holding = holdProjects(source, snapshot, places);
       const converted = parts.flatMap((part) => part.objects);
-      const keys = places.flatMap(({ projects }) => projects.map(({ key }) => key));
-      // A held project keeps its hashes, so that its workloads can be repaired without a restart.
-      const salted = keys.filter((key) => !isHeldProject(holding, key));
-      const objects = await this.#salts.saltProjects(converted, salted, signal);
-      const round = await applyRound({ ...options, holding }, objects, failures);
-      return { ...withWarnings(round, snapshot), notes: parts.flatMap(({ notes }) => notes), holding };
+      const { held, projects, objects } = await this.#settleProjects(source, snapshot, { places, converted }, signal);
+      const round = withWarnings(await applyRound({ ...options, held }, objects, failures), snapshot);
+      const holds = Array.from(held.keys(), (key) => describeHeldProject(source, snapshot, key));
+      const remarks = [...holds, ...(round.remarks ?? [])];
+      return { ...round, remarks, notes: parts.flatMap(({ notes }) => notes), projects };
     });
+  }
+
+  /** Decides which projects are held, and salts the `converted` objects. */
+  async #settleProjects(
+    source: ManifestSource,
+    snapshot: Snapshot,
+    { places, converted }: { readonly places: readonly PlacedProject[]; readonly converted: readonly PlacedObject[] },
+    signal: AbortSignal,
+  ) {
+    const held = new Map<string, ReadonlySet<string>>();
+    const projects = listUnreadRecords(source, snapshot);
+    let objects = converted;
+    for (const { project, live } of places) {
+      const { key } = project;
+      // A second project with the same name has been refused.
+      if (projects.some(({ name }) => name === key)) continue;
+      const running = parseWorkloads(live).filter((each) => each.project === key && isAppliedBy(source, each.object));
+      const present = await buildProjectRecord(project, await this.#salts.find(project, false, signal));
+      const kept = running.length === 0 ? undefined : findHeldRecord(source, snapshot, project, present);
+      // A held project gets no new salt, because it would not be stored.
+      const salt = await this.#salts.find(project, kept === undefined, signal);
+      if (kept !== undefined) held.set(key, new Set(running.map(({ service }) => service)));
+      projects.push(kept ?? (await buildProjectRecord(project, salt)));
+      if (salt !== undefined) objects = await saltProject(objects, key, salt);
+    }
+    return { held, projects, objects };
   }
 
   async #readPlacementFacts(
@@ -288,13 +323,12 @@ export class SourceSync {
 
   /** Records what the condition's message has no room for. */
   #recordDetails(source: ManifestSource, { passedOver }: Snapshot, round: Round): void {
-    const { failures, undone, notes = [], remarks = [], holding } = round;
+    const { failures, undone, notes = [], remarks = [] } = round;
     const warn = (reason: string, messages: readonly string[]) => {
       for (const message of messages) this.#recordEvent(source, { type: "Warning", reason, message });
     };
     warn("Refused", failures.slice(1, eventsMax));
     warn(undoneReason, undone.slice(failures.length > 0 ? 0 : 1, eventsMax));
-    warn("ComposeChange", holding?.messages.slice(0, notesMax) ?? []);
     warn("ManifestNote", remarks.slice(0, notesMax));
     warn("ComposeNote", notes.slice(0, notesMax));
     for (const { path, why } of passedOver.slice(1, eventsMax))
@@ -312,13 +346,16 @@ async function separateInNamespace(
   snapshot: Snapshot,
   place: Omit<Namespace, "wasApplied">,
 ): Promise<Separation> {
-  const wasApplied = ({ apiVersion, kind, metadata }: PlainObject) =>
-    hasApplied(source, { apiVersion, kind, namespace: metadata.namespace, name: metadata.name ?? "" });
+  const wasApplied = (object: PlainObject) => isAppliedBy(source, object);
   const added = (snapshot.projects ?? [])
     .flatMap((project) => project.objects.map(({ object }) => object))
     .filter((object) => !wasApplied(object) && !workloadKinds.has(object.kind));
   const live = [...place.live, ...(await objects.findReadable(added))];
   return separateProjects(snapshot, { ...place, live, wasApplied });
+}
+
+function isAppliedBy(source: ManifestSource, { apiVersion, kind, metadata }: PlainObject): boolean {
+  return hasApplied(source, { apiVersion, kind, namespace: metadata.namespace, name: metadata.name ?? "" });
 }
 
 function conditionReasons({ conditions = [] }: ManifestSource["status"]): unknown {

@@ -1,5 +1,6 @@
 /** Converts the Compose files of a source. It reads only the files that they name, and none outside the source. */
 
+import { hash } from "node:crypto";
 import { posix } from "node:path";
 import type { ManifestFile } from "#api-machinery/manifests/objects-of-file.ts";
 import type { FileDecrypter } from "#api-machinery/sops/file-decrypter.ts";
@@ -13,7 +14,7 @@ import { isWithin } from "#lib/is-within.ts";
 import { tooDeepMessage } from "#lib/nesting.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { decodeLeniently } from "#lib/text-of-bytes.ts";
-import { type PassedOver, SourceError } from "../leader/ports.ts";
+import { type PassedOver, SourceError, type SourceProject } from "../leader/ports.ts";
 import { foreignReason, resemblesManifestFile } from "./foreign-files.ts";
 import { checkFileSizes, type FileTree, limits, type Resolved, resolveInTree, tooLargeError } from "./manifest-tree.ts";
 import type { ParseRequest, SourceItem } from "./source-content.ts";
@@ -25,6 +26,8 @@ const root = "/.source";
 const roundsMax = 100;
 /** The maximum number of notes kept per project. A ManifestSource shows only the first few. */
 const notesMax = 200;
+
+type Inputs = SourceProject["inputs"];
 
 /** The files that remain after the Compose projects, and the real paths of those that the projects have read. */
 interface Remaining {
@@ -51,7 +54,8 @@ export async function* convertComposeProjects(
     if (lazy.used.has(path)) continue;
     const folder = posix.dirname(path);
     const defaultName = folder === root ? namespace : undefined;
-    const secretVariables = findSecretVariables(secrets, posix.relative(root, path));
+    const variables = findSecretVariables(secrets, posix.relative(root, path));
+    const secretVariables = new Map(variables.flatMap(({ values }) => values));
     const request = { paths: [path], workingFolder: root, defaultName, secretVariables, isUnattended: true } as const;
     const convertFor = (target: string | undefined) =>
       lazy.convertWithLoading((files) =>
@@ -63,9 +67,12 @@ export async function* convertComposeProjects(
       );
     const converted = await convertFor(namespace);
     if (!(converted instanceof ComposeError)) {
-      yield* listProjectItems(converted);
+      const files = lazy.digestLastInputs();
+      const names = ownValue(serviceNames, converted.key);
+      yield* listProjectItems(converted, { files, variables: digest([variables, names]) });
       // A project with the name of the source's namespace has that namespace anyway.
-      if (convertsAlone && converted.key !== namespace) yield* listVariantItems(await convertFor(undefined), folder);
+      if (convertsAlone && converted.key !== namespace)
+        yield* listVariantItems(await convertFor(undefined), folder, { files, variables: digest([variables]) });
     } else if (isMeantAsCompose(path, texts.get(path) ?? "")) {
       const beside = [...texts].flatMap(([each, text]) => (posix.dirname(each) === folder ? text : []));
       yield reportFailure(converted, beside);
@@ -98,20 +105,24 @@ function findProjects(candidates: readonly string[]) {
   return { mainFiles: [...usual.toSorted((one, other) => one.length - other.length), ...others], folders };
 }
 
-function* listProjectItems(converted: Converted): Generator<SourceItem> {
-  yield { type: "project", project: describeProject(converted) };
+function* listProjectItems(converted: Converted, inputs: Inputs): Generator<SourceItem> {
+  yield { type: "project", project: describeProject(converted, inputs) };
   for (const each of converted.objects) yield { type: "converted", found: toObjectInFile(each) };
 }
 
-function* listVariantItems(converted: Converted | ComposeError, folder: string): Generator<SourceItem> {
+function* listVariantItems(converted: Converted | ComposeError, folder: string, inputs: Inputs): Generator<SourceItem> {
   if (converted instanceof ComposeError) throw new SourceError("InvalidManifest", converted.message);
-  yield { type: "variant", project: describeProject(converted), folder: posix.relative(root, folder) };
+  yield { type: "variant", project: describeProject(converted, inputs), folder: posix.relative(root, folder) };
   for (const each of converted.objects) yield { type: "ofVariant", converted: toObjectInFile(each) };
 }
 
-function describeProject({ key, services, shared, notes, changes }: Converted) {
-  const formatted = changes.slice(0, notesMax).map((change) => ({ rules: change.rules, text: formatNote(change) }));
-  return { key, services, shared, notes: notes.slice(0, notesMax).map(formatNote), changes: formatted };
+function describeProject({ key, services, shared, notes }: Converted, inputs: Inputs) {
+  return { key, services, shared, notes: notes.slice(0, notesMax).map(formatNote), inputs };
+}
+
+/** Sources store these digests. With another formula, an upgrade would convert every project again. */
+function digest(data: readonly unknown[]): string {
+  return hash("sha256", JSON.stringify(data));
 }
 
 function toObjectInFile({ object, at }: Converted["objects"][number]) {
@@ -145,6 +156,8 @@ class LazyFiles {
   readonly #tree: FileTree;
   readonly #entries = new Map<string, Entry | undefined>();
   readonly #contents: Map<string, Uint8Array>;
+  /** The paths that the last conversion has found, each with its content if it has read that. */
+  readonly #inputs = new Map<string, Uint8Array | undefined>();
 
   constructor(tree: FileTree, known: readonly ManifestFile[]) {
     this.#tree = tree;
@@ -154,6 +167,7 @@ class LazyFiles {
   /** Repeats `convert`, loading the files that it asked for, until none is missing. Throws `SourceError`. */
   async convertWithLoading(convert: (files: ProjectFiles) => Promise<Converted>): Promise<Converted | ComposeError> {
     for (let round = 0; round < roundsMax; round += 1) {
+      this.#inputs.clear();
       const missedEntries = new Set<string>();
       const missedContents = new Set<string>();
       const entry = (path: string) => {
@@ -164,14 +178,16 @@ class LazyFiles {
         return this.#entries.get(path);
       };
       const files: ProjectFiles = {
-        stat(path) {
+        stat: (path) => {
           const found = entry(path);
+          if (found !== undefined) this.#inputs.set(path, this.#inputs.get(path));
           return found && { type: found.type === "submodule" ? "other" : found.type, size: found.size };
         },
         list: (path) => entry(path)?.names ?? [],
         read: (path) => {
           const real = entry(path)?.path ?? "";
           this.used.add(path);
+          this.#inputs.set(path, this.#contents.get(real));
           if (!this.#contents.has(real)) missedContents.add(real);
           return this.#contents.get(real) ?? new Uint8Array();
         },
@@ -187,6 +203,12 @@ class LazyFiles {
       await this.#loadMissingFiles([...missedEntries], [...missedContents]);
     }
     throw tooLargeError(`the files that a Compose file names are ${tooDeepMessage(roundsMax)}`);
+  }
+
+  /** Depends neither on the order in which the conversion has asked, nor on the missing files that it has looked for. */
+  digestLastInputs(): string {
+    const hashes = Array.from(this.#inputs, ([path, bytes]) => `${path} ${bytes ? hash("sha256", bytes) : ""}`);
+    return digest(hashes.sort());
   }
 
   /** Returns the entry of a file that is loaded already, which saves one rerun of the conversion. */

@@ -4,7 +4,6 @@ import { createHash, type Hash, hash as hashOf } from "node:crypto";
 import { constants } from "node:fs";
 import { lstat, readdir, readFile, readlink, realpath } from "node:fs/promises";
 import { isAbsolute, join, relative } from "node:path";
-import { setImmediate as otherWork } from "node:timers/promises";
 import type { ManifestFile } from "#api-machinery/manifests/objects-of-file.ts";
 import { ignoreMissing, messageOf } from "#lib/errors.ts";
 import { SourceError } from "../leader/ports.ts";
@@ -74,13 +73,8 @@ async function parseFolder(
     }),
   );
   if (parsed instanceof SourceError) hash.update(parsed.message);
-  else {
-    // Hash the objects of Compose projects too, because they also depend on which files exist.
-    for (const { object } of parsed.projects?.flatMap(({ objects }) => objects) ?? []) {
-      hash.update(JSON.stringify(object));
-      await otherWork();
-    }
-  }
+  // Compose projects also depend on their variables, and on which files exist.
+  else for (const { inputs } of parsed.projects ?? []) hash.update(inputs.files).update(inputs.variables);
   return { parsed, digest: hash.digest("hex"), changedMs: changedMs(), calls };
 }
 

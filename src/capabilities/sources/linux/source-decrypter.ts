@@ -14,7 +14,6 @@ export function createSourceDecrypter({ ageKeys }: SourceSecrets): FileDecrypter
 }
 
 /** Returns the variables for the project of a Compose file, whose path is relative to the source's root. */
-export function findSecretVariables({ variables }: SourceSecrets, file: string): ReadonlyMap<string, string> {
-  const applying = variables.filter(({ path }) => isWithin(`/${file}`, posix.resolve("/", path)));
-  return new Map(applying.flatMap(({ values }) => values));
+export function findSecretVariables({ variables }: SourceSecrets, file: string): SourceSecrets["variables"] {
+  return variables.filter(({ path }) => isWithin(`/${file}`, posix.resolve("/", path)));
 }

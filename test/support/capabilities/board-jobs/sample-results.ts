@@ -55,7 +55,7 @@ export const isSampleOnline = (board: string) => board !== "pi-3" && board !== "
 
 const boards: BoardGroup[] = [
   { state: "Failed", message: "exit code 1", names: ["pi-2"] },
-  { state: "Unable", message: "its release has no BoardJobs: upgrade it", names: ["pi-5"] },
+  { state: "Refused", message: "the namespace's quota has no room for its run", names: ["pi-5"] },
   { state: "Ready", names: ["pi-1", "pi-3", "pi-4"] },
 ];
 

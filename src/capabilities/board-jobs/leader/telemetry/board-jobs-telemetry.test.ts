@@ -108,7 +108,6 @@ it.each([
   [{ phase: "Halted", boards: on("Failed") }, ["has failed on b1"]],
   [{ phase: "Halted", approval: "v/rest", boards: on("Missed") }, ["waits for an approval", "has missed a run on b1"]],
   [{ phase: "Halted", boards: on("Held") }, ["is halted"]],
-  [{ boards: on("Unable") }, ["cannot run on b1"]],
   [{ boards: on("Refused") }, ["has no room in its quota on b1"]],
   [{ order: orderedBefore(11), boards: on("Waiting") }, ["cannot start runs on b1"]],
   [{ order: orderedBefore(1), boards: on("Waiting") }, []],

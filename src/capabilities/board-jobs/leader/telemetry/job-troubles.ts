@@ -79,7 +79,6 @@ function describeBoards(job: BoardJob): [BoardState, Text][] {
     ],
     ["Missed", { title: "has missed a run on", advice: `${outlook} See the runs`, command: showRuns }],
     ["Waiting", { title: "cannot start runs on", advice: "See what each board lacks", command: showRuns }],
-    ["Unable", { title: "cannot run on", advice: "See the boards' releases", command: "bramble get boards" }],
     [
       "Refused",
       {

@@ -4,7 +4,7 @@ import { findLatestContainer } from "#agent/pod/observed-pod.ts";
 import { type ContainerVerdict, type ContainerVerdicts, liveSandbox } from "#agent/pod/plan.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { dependencyWaitReason } from "#api/rules/pod-health.ts";
-import { annotationItems, startsAfterAnnotation } from "../../contract/annotations.ts";
+import { readStartDependencies } from "../../contract/annotations.ts";
 import {
   type AwaitedSibling,
   type DependencyState,
@@ -51,7 +51,7 @@ function hasRunInSandbox({ observed, due }: LifecycleView, name: string): boolea
 /** A script does not run again at a boot, so it passes its own waits on. */
 function listWaits(pod: Pod, name: string, siblings: Siblings, path: readonly Pod[] = []): AwaitedSibling[] {
   // During an update, an old pod gets the new annotation, which may name services that it has never needed.
-  const needed = annotationItems(pod.metadata, startsAfterAnnotation).map((item) => item.split(/[/=]/)[0]);
+  const needed = readStartDependencies(pod.metadata).map(({ app }) => app);
   const own = listAwaitedSiblings(findContainerLifecycle(lifecycleAnnotation.read(pod).value, name));
   return own
     .filter(({ app }) => needed.includes(app))

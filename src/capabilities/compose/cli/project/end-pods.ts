@@ -103,7 +103,7 @@ export async function waitUntilStopped(
   const graceSeconds = timeout ?? Math.max(...left.map(({ spec }) => spec.terminationGracePeriodSeconds ?? 0));
   const timeoutError = () =>
     new UsageError(
-      `${left[0]?.metadata.name} has not stopped on ${left[0]?.spec.nodeName} yet, and the order stands: see \`bramble boards list\` for a board that is offline, or has an earlier release, and \`bramble compose ps\` for a restarted container that is not ready`,
+      `${left[0]?.metadata.name} has not stopped on ${left[0]?.spec.nodeName} yet, and the order stands: see \`bramble boards list\` for a board that is offline or not yet upgraded, and \`bramble compose ps\` for a restarted container that is not ready`,
     );
   const polling = { everyMs: askEveryMs, timeoutMs: (graceSeconds + marginSeconds) * 1_000, timeoutError };
   while (left.length > 0) {

@@ -15,7 +15,7 @@ import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { UsageError } from "#lib/errors.ts";
-import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
+import { projectLabel } from "../../contract/annotations.ts";
 import { ignoreForbidden, listKind } from "../../contract/apply/live-objects.ts";
 import { toKubernetesName, toProjectKey } from "../../contract/convert/conversion.ts";
 import { composeFileNames } from "../../contract/is-compose.ts";
@@ -213,7 +213,7 @@ export function isChosen(service: string, names: readonly string[]): boolean {
 export async function listPods(session: ObjectSession, workloads: readonly DataWorkload[]): Promise<readonly Pod[]> {
   const namespace = workloads[0]?.object.metadata.namespace;
   if (namespace === undefined) return [];
-  const { items } = await new ApiClient(session.api).list(podResource, { namespace, labelSelector: appNameLabel });
+  const { items } = await new ApiClient(session.api).list(podResource, { namespace });
   return items.filter((pod) => workloads.some((workload) => isPodOf(pod, workload)));
 }
 

@@ -6,7 +6,6 @@ import { containersKeptCondition, stoppedByOrder } from "#api/kinds/pod-disrupti
 import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { formatAge } from "#api/printing.ts";
-import { parsePlainList } from "#api/requests/plain-objects.ts";
 import { findPinOfPod, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { dependencyWaitReason } from "#api/rules/pod-health.ts";
@@ -18,7 +17,6 @@ import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { textTable } from "#cli/output.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { ignoreForbidden, listKind } from "../../contract/apply/live-objects.ts";
-import { describeLeftValues, describePlainValues, leftKinds } from "../../contract/plain-values.ts";
 import { findAppliedFile } from "../../contract/same-name.ts";
 import { type DataWorkload, isActive, parseWorkloads, readMainService } from "../../contract/workload-data.ts";
 import type { ComposeActions } from "../compose-options.ts";
@@ -46,7 +44,6 @@ export async function printProjects(session: ObjectSession, flags: ListFlags): P
   const projects = (await listProjects(session, flags.namespace)).filter(
     ({ name, objects }) => name.includes(flags.filter ?? "") && (flags.all || parseWorkloads(objects).some(isActive)),
   );
-  if (!flags.quiet) for (const project of projects) await notePlainValues(session, project);
   const rows = projects.map(describeProject);
   if (flags.quiet)
     printNames(
@@ -90,7 +87,6 @@ export async function printContainers(
   const project = await findProject(session, flags, actions);
   const isDown = parseWorkloads(project.objects).length === 0;
   if (isDown) io.err(`The project ${project.name} has no services: see \`bramble compose ls\`\n`);
-  if (!flags.quiet && !flags.services) await notePlainValues(session, project);
   const workloads = isDown ? [] : chooseWorkloads(project, flags.names);
   const pods = await listPods(session, workloads);
   for (const { metadata, status } of flags.quiet || flags.services ? [] : pods) {
@@ -137,16 +133,6 @@ async function listOfflineBoards(session: ObjectSession, namespace: string): Pro
 /** Leaves out how long the container has been up, because nobody has seen it since. */
 function describeUnknown({ State }: { readonly State: string }) {
   return { State: "unknown", Status: `Board offline (last known: ${State})` };
-}
-
-async function notePlainValues(session: ObjectSession, { name, namespace, objects }: LiveProject): Promise<void> {
-  const lists = leftKinds.map(async ({ kind, apiVersion }) => {
-    const path = session.pathOf({ kind: session.kinds.kindOfObject(apiVersion, kind), name: undefined }, namespace);
-    return parsePlainList(await session.request({ method: "GET", path, query: { labelSelector: appNameLabel } })).items;
-  });
-  const others = (await Promise.all(lists.map(ignoreForbidden))).flatMap((items) => items ?? []);
-  for (const text of [describePlainValues(objects), describeLeftValues(objects, others)])
-    if (text !== undefined) session.io.err(`Note: ${name}: ${text}\n`);
 }
 
 function printNames({ io }: ObjectSession, names: readonly string[]): void {

@@ -16,7 +16,6 @@ import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { readFormerFolder } from "#migrations/contract/former-folders.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { ignoreForbidden, listKind } from "../../contract/apply/live-objects.ts";
-import { readRules } from "../../contract/earlier-rules.ts";
 import { readImageVolumeRecord } from "../../contract/image-volumes.ts";
 import { projectKinds } from "../../contract/is-compose.ts";
 import { externalAnnotation, isClaimUsedBy, readConvertedName } from "../../contract/separate-project.ts";
@@ -96,12 +95,12 @@ export async function removeProject(
     session.io.out(`${describeWayBack({ name: projectNameFromKey(project.key), namespace: project.namespace })}\n`);
 }
 
-/** A board that has not been upgraded since release 0.9.0 has no claims that could be deleted. */
+/** A folder that no claim has taken over yet cannot be deleted from here. */
 function warnOfFormerFolders({ io }: ObjectSession, pods: readonly Pod[]): void {
   for (const { metadata, spec } of pods)
     for (const volume of spec.volumes?.filter((each) => readFormerFolder(each, metadata.namespace ?? "")) ?? [])
       io.err(
-        `Warning: ${volume.hostPath?.path} stays on ${spec.nodeName}, which has an earlier release: remove it there, or the next \`up\` uses it again\n`,
+        `Warning: ${volume.hostPath?.path} stays on ${spec.nodeName}, because it is no claim yet: remove it there, or the next \`up\` uses it again\n`,
       );
 }
 
@@ -143,9 +142,10 @@ async function chooseVolumes(
     ({ object }) => !workloads.some((each) => each.object.metadata.uid === object.metadata.uid),
   );
   const unused = claims.filter((claim) => !isClaimUsedBy(claim, staying) && !isFolder(claim));
-  // Release 0.6.0 did not record on a claim whether its volume is external. Only the file has that.
+  // If a claim does not record whether its volume is external, only the file has that.
   const isUnknown = (claim: PlainObject) =>
-    readRules(claim) === 1 && (readImageVolumeRecord(claim) ?? ownBoardOf(claim)) === undefined;
+    claim.metadata.annotations?.[externalAnnotation] === undefined &&
+    (readImageVolumeRecord(claim) ?? ownBoardOf(claim)) === undefined;
   const own = unused.some(isUnknown) ? await listOwn() : [];
   return unused.filter((claim) =>
     isUnknown(claim) ? own.includes(readConvertedName(claim)) : !claim.metadata.annotations?.[externalAnnotation],

@@ -23,7 +23,7 @@ import { describeState, restartsWithAnnotation } from "../../contract/lifecycle.
 import { stopWorkload, takesContainerOrders } from "../../contract/stop-service.ts";
 import { type DataWorkload, isActive, parseWorkloads, readMainService } from "../../contract/workload-data.ts";
 import type { ComposeActions } from "../compose-options.ts";
-import { listDependencies, withStoppedDependencies } from "./dependencies.ts";
+import { withStoppedDependencies } from "./dependencies.ts";
 import { type EndFlags, listPodsToEnd, waitUntilEnded, waitUntilStopped } from "./end-pods.ts";
 import {
   chooseWorkloads,
@@ -277,7 +277,7 @@ async function readStoppedServices(session: ObjectSession, live: readonly DataWo
 }
 
 function describeWaits(workload: DataWorkload): readonly string[] {
-  const states = listDependencies(workload).map(({ app, state }) => describeState(app, state));
+  const states = workload.dependencies.map(({ app, state }) => describeState(app, state));
   return states.length === 0 ? [] : [`Waiting for ${workload.service}: it starts once ${states.join(", and ")}\n`];
 }
 

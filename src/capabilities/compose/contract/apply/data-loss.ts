@@ -1,8 +1,6 @@
-/** Warns during an apply about unexpected restarts, and about image `VOLUME`s whose data the fleet does not preserve. */
+/** Warns during an apply about volumes that begin empty, and about image `VOLUME`s whose data no claim keeps. */
 
 import { pathOfObject } from "#api/api-path.ts";
-import { firstReleases, lacksFeature } from "#api/declared-features.ts";
-import type { Node } from "#api/kinds/node.ts";
 import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { applyObject } from "#api/requests/apply-object.ts";
@@ -14,22 +12,11 @@ import { sameJson } from "#lib/same-json.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import type { FitOptions } from "../convert/fit-project.ts";
-import { listOutdatedWorkloads } from "../earlier-rules.ts";
 import { imageVolumesKeptCondition, startedWithoutClaims } from "../image-volumes.ts";
 import { ComposeError } from "../notes.ts";
 import { sharedNameAnnotation } from "../separate-project.ts";
 import { type DataWorkload, isClaimObject, parseWorkloads } from "../workload-data.ts";
 import { ignoreForbidden, listKind, listVisiblePods } from "./live-objects.ts";
-
-export async function warnOfOlderBoards(session: RequestSession): Promise<void> {
-  const nodes: readonly unknown[] = (await ignoreForbidden(listKind(session, "Node", undefined))) ?? [];
-  const older = (nodes as readonly Node[]).filter((node) => lacksFeature(node, "ComposeImageVolumes"));
-  if (older.length === 0) return;
-  const names = older.slice(0, 3).map(({ metadata }) => metadata.name);
-  session.io.err(
-    `Warning: boards with a release before ${firstReleases.ComposeImageVolumes} (${names.join(", ")}${older.length > 3 ? ", …" : ""}) do not keep what a service writes to a VOLUME of its image, and ignore ulimits, other settings of the engine, the owners of files, and the names of shared networks: upgrade them\n`,
-  );
-}
 
 /**
  * Docker gives a volume with a fixed `name:` to every project. Here the project's name chooses the namespace, so after a
@@ -82,24 +69,6 @@ export async function refuseDataLoss(
       );
     session.io.err(`Warning: ${workload.service}: ${unkept.message}\n`);
   }
-}
-
-/** Names the services of an earlier release that the apply restarts, because the user may not have changed them. */
-export async function announceRestarts(
-  session: RequestSession,
-  objects: readonly PlainObject[],
-  live: readonly PlainObject[],
-  fieldManager: string,
-): Promise<void> {
-  const restarted: string[] = [];
-  for (const workload of parseWorkloads(objects)) {
-    const isOutdated = listOutdatedWorkloads([workload.object], live).length > 0;
-    if (isOutdated && (await wouldReplacePods(session, workload, fieldManager))) restarted.push(workload.service);
-  }
-  if (restarted.length > 0)
-    session.io.err(
-      `Warning: an earlier release applied this project, and this apply restarts ${restarted.join(", ")}: \`bramble diff\` shows why\n`,
-    );
 }
 
 async function wouldReplacePods(

@@ -14,7 +14,7 @@ import { keepServices, type ServiceChoice } from "../convert/some-services.ts";
 import { keepProject } from "../kept-project.ts";
 import { parseWorkloads } from "../workload-data.ts";
 import { chooseSalt, withSalt } from "./choose-salt.ts";
-import { announceRestarts, refuseDataLoss, warnOfOlderBoards, warnOfVolumesElsewhere } from "./data-loss.ts";
+import { refuseDataLoss, warnOfVolumesElsewhere } from "./data-loss.ts";
 import { findLeftovers } from "./leftovers.ts";
 import { readLiveObjects } from "./live-objects.ts";
 import {
@@ -80,13 +80,11 @@ export async function planProject(
   const builds = await options.build?.();
   if (builds !== undefined && builds.size > 0) converted = await adapt(source.convert({ builds, names }));
   await refuseDataLoss(session, converted, { fieldManager, isForced, force });
-  await warnOfOlderBoards(session);
   await warnOfVolumesElsewhere(session, converted, live);
   await refuseForbiddenPolicies(session, converted, fieldManager);
   const allowed = converted.objects.filter(({ object }) => object.kind !== forbidden?.kind);
   const objects = allowed.map(({ object }) => object);
   const workloads = parseWorkloads(live).flatMap(({ project, object }) => (project === converted.key ? object : []));
-  await announceRestarts(session, objects, live, fieldManager);
   return {
     converted: { ...converted, objects: allowed },
     workloads,

@@ -1,7 +1,7 @@
 /** Finds by dry runs what the API server would refuse of a project, so that its apply does not stop halfway. */
 
 import { z } from "zod";
-import { ApiError } from "#api/api-error.ts";
+import { ApiError, findCause } from "#api/api-error.ts";
 import { apiPath, pathOfObject } from "#api/api-path.ts";
 import { applyObject } from "#api/requests/apply-object.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
@@ -12,10 +12,13 @@ import { isSharing, networkRequest } from "../networks.ts";
 import { ComposeError } from "../notes.ts";
 import { ignoreForbidden, listKind } from "./live-objects.ts";
 
+const containerSchema = z.looseObject({
+  ports: z.array(z.looseObject({ hostPort: z.number().optional() })).optional(),
+});
 const workloadSchema = z.object({
   spec: z.object({
     replicas: z.number().optional(),
-    template: z.object({ metadata: z.looseObject({}), spec: z.looseObject({}) }),
+    template: z.object({ metadata: z.looseObject({}), spec: z.looseObject({ containers: z.array(containerSchema) }) }),
   }),
 });
 
@@ -79,9 +82,10 @@ export async function refuseInsecurePods(session: RequestSession, { objects, nam
       query: { dryRun: "All" },
       body: { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, labels, generateName: `${name}-` }, spec },
     });
-    const [violation] = /violates PodSecurity .*\)/s.exec((await readRefusal(request)) ?? "") ?? [];
+    const violation = findCause(await readRefusal(request), "PodSecurity")?.message;
     if (violation === undefined) continue;
-    const hint = violation.includes("hostPort") ? hostPortHint : "";
+    const hasHostPort = spec.containers.some(({ ports = [] }) => ports.some(({ hostPort }) => hostPort));
+    const hint = hasHostPort ? hostPortHint : "";
     throw new ComposeError(
       at,
       `nothing is applied, because the pod of ${name} ${violation}: remove these settings, or ask an administrator to apply them, or to set the label pod-security.kubernetes.io/enforce of the namespace ${namespace} to privileged${hint}`,
@@ -90,18 +94,18 @@ export async function refuseInsecurePods(session: RequestSession, { objects, nam
 }
 
 /** Returns the API server's message if it forbids the object in a dry run. */
-function findRefusal(session: RequestSession, object: PlainObject, fieldManager: string) {
+async function findRefusal(session: RequestSession, object: PlainObject, fieldManager: string) {
   const options = { fieldManager, isDryRun: true, isForced: true };
-  return readRefusal(applyObject(session.request, pathOfObject(object), object, options));
+  return (await readRefusal(applyObject(session.request, pathOfObject(object), object, options)))?.message;
 }
 
-async function readRefusal(request: Promise<unknown>): Promise<string | undefined> {
+async function readRefusal(request: Promise<unknown>): Promise<ApiError | undefined> {
   try {
     await request;
     return undefined;
   } catch (error) {
     // The apply reports other errors itself, or does not meet them: it creates a missing namespace first.
     if (!(error instanceof ApiError)) throw error;
-    return error.reason === "Forbidden" ? error.message : undefined;
+    return error.reason === "Forbidden" ? error : undefined;
   }
 }

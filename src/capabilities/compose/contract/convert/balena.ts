@@ -2,7 +2,6 @@
 
 import { questionAnnotations } from "#capabilities/rollouts/contract/busy/annotations.ts";
 import { ownValue } from "#lib/own-value.ts";
-import { fleetFilesRules } from "../earlier-rules.ts";
 import type { Value } from "../value.ts";
 import type { Conversion } from "./conversion.ts";
 import { listLabelMaps } from "./stop-question.ts";
@@ -77,7 +76,7 @@ export function convertBalenaSettings(service: Value, conversion: Conversion): v
       "balena runs each service on every device, but a service here runs on one board: give every service `deploy: {mode: global}`, so that each board runs its own copy of the project",
     );
   for (const [name, label] of labels) {
-    const remedy = obeyLabel(name, label, service, conversion);
+    const remedy = obeyLabel(name, label, service);
     if (remedy !== undefined) conversion.note(label, `${label.key} has no effect: ${remedy}`);
   }
 }
@@ -93,7 +92,7 @@ function listBalenaLabels(service: Value): ReadonlyMap<string, Value> {
 }
 
 /** Returns the remedy if the label has no effect. */
-function obeyLabel(name: string, label: Value, service: Value, conversion: Conversion): string | undefined {
+function obeyLabel(name: string, label: Value, service: Value): string | undefined {
   const text = label.text();
   if (/^(0|false|off)$/i.test(text)) return undefined;
   // A service that no board can run never holds the others back.
@@ -108,11 +107,6 @@ function obeyLabel(name: string, label: Value, service: Value, conversion: Conve
     return remedies.find(([start]) => name.startsWith(start))?.[1] ?? "only balena reads it, so remove it";
   else if (/^(1|true|on)$/i.test(text)) addFeature(feature, label, service);
   else return 'write "1"';
-  conversion.noteChange(
-    label,
-    `${label.key} is now obeyed, which restarts ${service.key}: to keep it as it is, remove the label`,
-    fleetFilesRules,
-  );
   return undefined;
 }
 

@@ -15,7 +15,6 @@ import type { Value } from "../value.ts";
 import { type Conversion, type Fields, formatByteQuantity, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { addEngineSettings } from "./engine-keys.ts";
-import { noteHiddenValues } from "./file-volumes.ts";
 import { convertHealthCheck } from "./health-check.ts";
 import { moveSecretsToEnvironment } from "./hide-secrets.ts";
 import { convertHooksAndSignal } from "./hooks.ts";
@@ -34,7 +33,7 @@ export function convertContainer(service: Value, pod: DraftPod, conversion: Conv
     workingDir: service.get("working_dir")?.text() || undefined,
     ...convertEnvironment(service, ofPod, pod, conversion),
     volumeMounts: omitIfEmpty(convertMounts(service, pod, conversion)),
-    readinessProbe: convertHealthCheck(service, pod, conversion),
+    readinessProbe: convertHealthCheck(service, pod),
     resources: convertResources(service, pod, conversion),
     securityContext: containerSecurityContext(service, pod, conversion),
     lifecycle: convertHooksAndSignal(service, pod),
@@ -77,7 +76,6 @@ function convertEnvironment(service: Value, ofPod: readonly Fields[], pod: Draft
     { data: encodeSecretData(data) },
   );
   pod.contents.push(data);
-  noteHiddenValues(conversion);
   // These entries show viewers which variables exist. The empty value replaces one that a command has set meanwhile.
   const named = Object.keys(data)
     .filter((key) => !isAddedVariable(key))

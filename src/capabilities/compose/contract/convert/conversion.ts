@@ -4,11 +4,10 @@ import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { hashName } from "#lib/hash-name.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
-import { currentRules, type RuleChange, rulesAnnotation } from "../earlier-rules.ts";
 import type { Project } from "../load/load-project.ts";
-import { ComposeError, type Note, Notes, type Place } from "../notes.ts";
+import { ComposeError, type Place } from "../notes.ts";
 import { fileAnnotation } from "../same-name.ts";
-import type { SharedVolume } from "../separate-project.ts";
+import { externalAnnotation, type SharedVolume } from "../separate-project.ts";
 import type { Value } from "../value.ts";
 import { workloadKinds } from "../workload-data.ts";
 import type { Part } from "./swarm-syntax.ts";
@@ -59,8 +58,6 @@ export class Conversion {
   readonly shared = new Map<string, SharedVolume>();
   /** The texts that differ among a service's pods, because they have Swarm's templates. */
   readonly templates = new Map<Value, readonly Part[]>();
-  /** The differences from the conversion of earlier releases, by the first version of the rules that has them. */
-  readonly #changes = new Map<number, Notes>();
   readonly #objects = new Map<string, ConvertedObject & { readonly origin: string }>();
 
   constructor(project: Project, options: ConvertOptions) {
@@ -80,21 +77,6 @@ export class Conversion {
     this.project.notes.add(at, text);
   }
 
-  /**
-   * Declares that this setting behaves otherwise than under earlier releases. Only a project that such a release has
-   * applied gets the text, before it is changed. Write what happens from now on, and how to keep the old behaviour.
-   * `rules` is the first version of the rules that behaves so.
-   */
-  noteChange({ at }: Value, text: string, rules = 2): void {
-    const notes = this.#changes.get(rules) ?? new Notes();
-    this.#changes.set(rules, notes);
-    notes.add(at, text);
-  }
-
-  listChanges(): readonly (Note & RuleChange)[] {
-    return [...this.#changes].flatMap(([rules, notes]) => notes.sorted().map((note) => ({ ...note, rules })));
-  }
-
   /** Adds an object to the result, without its undefined fields. */
   add({ apiVersion, kind, name, origin, at, app, annotations }: NewObject, fields: Fields): void {
     const twin = this.#objects.get(`${kind} ${name}`);
@@ -106,14 +88,20 @@ export class Conversion {
     const namespace = kind === "Namespace" || kind === "Device" ? undefined : this.namespace;
     const labels = { [appNameLabel]: app, [projectLabel]: this.projectKey };
     const isMarked = workloadKinds.has(kind) || kind === "PersistentVolumeClaim";
-    const marks = isMarked && { [rulesAnnotation]: String(currentRules), [fileAnnotation]: this.options.file };
+    const marks = isMarked && { [fileAnnotation]: this.options.file };
     const metadata = { name, namespace, labels, annotations: omitIfEmpty({ ...annotations, ...marks }) };
     const object: PlainObject = JSON.parse(JSON.stringify({ apiVersion, kind, metadata, ...fields }));
     this.#objects.set(`${kind} ${name}`, twin ?? { object, at, origin });
   }
 
   objects(): readonly ConvertedObject[] {
-    return [...this.#objects.values()];
+    return Array.from(this.#objects.values(), ({ object, at }) => {
+      if (object.kind !== "PersistentVolumeClaim") return { object, at };
+      const { metadata } = object;
+      const external = this.shared.get(metadata.name ?? "")?.isExternal === true ? "true" : "";
+      const annotations = { ...metadata.annotations, [externalAnnotation]: external };
+      return { object: { ...object, metadata: { ...metadata, annotations } }, at };
+    });
   }
 }
 

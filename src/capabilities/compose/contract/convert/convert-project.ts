@@ -2,7 +2,6 @@
 
 import { applyOrderOf } from "#api/rules/manifests/plan-prune.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
-import type { RuleChange } from "../earlier-rules.ts";
 import type { Project } from "../load/load-project.ts";
 import type { Note, Place } from "../notes.ts";
 import type { SharedVolume } from "../separate-project.ts";
@@ -40,8 +39,6 @@ export interface Converted {
   /** The generated objects, in dependency order. */
   readonly objects: readonly ConvertedObject[];
   readonly notes: readonly Note[];
-  /** The settings that behave otherwise than under earlier releases. */
-  readonly changes: readonly (Note & RuleChange)[];
   /** The label selector for pruning objects that are not in `objects`. It excludes services of inactive profiles. */
   readonly selector: string;
 }
@@ -108,7 +105,6 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     inactive,
     objects: conversion.objects().toSorted((one, other) => applyOrderOf(one.object) - applyOrderOf(other.object)),
     notes: project.notes.sorted(),
-    changes: conversion.listChanges(),
     selector: `${projectLabel}=${projectKey}${inactive.length > 0 ? `,${appNameLabel} notin (${inactive.join(",")})` : ""}`,
   };
 }

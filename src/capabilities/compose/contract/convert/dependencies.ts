@@ -3,7 +3,7 @@
 import { startsAfterAnnotation } from "../annotations.ts";
 import type { DependencyState } from "../lifecycle.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, omitIfEmpty, toKubernetesName } from "./conversion.ts";
+import { omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { isOnBoardsOf } from "./siblings.ts";
 
@@ -70,14 +70,14 @@ export function isBetweenPods({ pod, otherPod }: Dependency): boolean {
 }
 
 /** Makes the pod and its containers wait. `own` are the pod's dependencies. Returns the other pods that may fail. */
-export function addWaits(pod: DraftPod, own: readonly Dependency[], conversion: Conversion): string[] | undefined {
+export function addWaits(pod: DraftPod, own: readonly Dependency[]): string[] | undefined {
   const waits = new Map<string, DependencyState>();
   for (const dependency of own.filter(isBetweenPods)) {
     const name = formatAwaitedName(dependency);
     if (dependency.state !== "started" || !waits.has(name)) waits.set(name, dependency.state);
   }
   for (const [name, state] of waits) pod.addToAnnotation(startsAfterAnnotation, `${name}=${state}`);
-  for (const service of pod.services) addContainerWaits(service, pod, own, conversion);
+  for (const service of pod.services) addContainerWaits(service, pod, own);
   return listOptionalNames(own.filter(isBetweenPods), formatAwaitedName);
 }
 
@@ -102,7 +102,7 @@ function formatAwaitedContainer({ pod, other, otherPod }: Dependency): string {
 }
 
 /** Adds the waits that the board obeys: for the containers of the same pod, and for its own copies of global services. */
-function addContainerWaits(service: Value, pod: DraftPod, own: readonly Dependency[], conversion: Conversion): void {
+function addContainerWaits(service: Value, pod: DraftPod, own: readonly Dependency[]): void {
   const isMain = service === pod.main;
   const isOnBoard = ({ otherPod }: Dependency) => (otherPod === pod ? !isMain : isOnBoardsOf(otherPod, pod));
   const onBoard = own.filter((each) => each.service === service && isOnBoard(each));
@@ -112,9 +112,4 @@ function addContainerWaits(service: Value, pod: DraftPod, own: readonly Dependen
     startsAfter: omitIfEmpty(startsAfter),
     optional: listOptionalNames(onBoard, formatAwaitedContainer),
   });
-  if (isMain) return;
-  conversion.noteChange(
-    service,
-    `${service.key} now waits for ${pod.main.key}, whose network it shares, and is restarted when ${pod.main.key} ends`,
-  );
 }

@@ -35,14 +35,8 @@ export function addEngineSettings(service: Value, pod: DraftPod, conversion: Con
   if (settings === undefined) return;
   const annotation = engineSettingsAnnotation(toKubernetesName(service.key));
   pod.annotations.set(annotation.key, annotation.text(settings));
-  const privileged = listPrivilegedSettings(settings);
-  if (privileged.length > 0) pod.addVolume("privileged-settings", { hostPath: { path: privilegePath } });
-  const names = Object.entries(settings).flatMap(([name, value]) => (value === undefined ? [] : name));
-  const condition = privileged.length > 0 ? ", and its namespace must allow privileged pods" : "";
-  conversion.noteChange(
-    service,
-    `${service.key} now gets these settings, which had no effect: ${names.join(", ")}${condition}. Remove their keys to keep it as it is`,
-  );
+  if (listPrivilegedSettings(settings).length > 0)
+    pod.addVolume("privileged-settings", { hostPath: { path: privilegePath } });
 }
 
 /** Parses a key's text or number with the schema that boards use. `expected` describes a valid value. */

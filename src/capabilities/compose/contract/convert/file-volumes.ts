@@ -2,7 +2,6 @@
 import { configKey } from "#api/validation/names.ts";
 import { hashName } from "#lib/hash-name.ts";
 import { fileAccessKey } from "../annotations.ts";
-import { secretValuesRules } from "../earlier-rules.ts";
 import { fileBytesMax } from "../load/read-file.ts";
 import { type FileAccess, filePartSuffix } from "../mount-settings.ts";
 import { baseName, type PathAccess, resolvePath } from "../project-files.ts";
@@ -25,18 +24,9 @@ interface FileVolume extends SentFiles {
 /** The endings of the names of a service's other Secrets. */
 const takenEnding = /-(environment|variables|users|tls|compose-file)$/;
 
-export function noteHiddenValues(conversion: Conversion): void {
-  conversion.noteChange(
-    conversion.project.model,
-    "variables, commands and files now go into Secrets, which the role view cannot read. Earlier revisions still have them: `bramble compose ps` says how to delete those",
-    secretValuesRules,
-  );
-}
-
 /** Returns the name of the pod's volume. */
 export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, conversion: Conversion): string {
   const { source, files } = volume;
-  noteHiddenValues(conversion);
   const groups = splitLargeFile(files);
   const objects = groups.map((group, index) => {
     const usual = toKubernetesName(`${pod.name}-${source}${groups.length > 1 ? `-part-${index}` : ""}`);
@@ -49,11 +39,6 @@ export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, c
   const name = pod.addVolume(source, toVolumeSource(objects));
   const access = describeAccess(volume, groups.length > 1);
   if (access !== undefined) pod.addToJsonAnnotation(fileAccessKey, name, access);
-  if (hasPrivatePath(volume))
-    conversion.noteChange(
-      mount,
-      `${source} now keeps its owner and mode, so not every user of the container can read it: use chmod if the service must`,
-    );
   return name;
 }
 

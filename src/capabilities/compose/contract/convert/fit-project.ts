@@ -1,7 +1,6 @@
 /** Adapts a converted project to the current objects of its namespace, for the command line and the dashboard. */
 
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
-import { listNewChanges, listOutdatedWorkloads } from "../earlier-rules.ts";
 import { findAbandonedData } from "../left-data.ts";
 import { chooseServiceNames } from "../name-services.ts";
 import { ComposeError, type Note } from "../notes.ts";
@@ -12,7 +11,7 @@ import { parseWorkloads } from "../workload-data.ts";
 import type { ServiceNames } from "./conversion.ts";
 import type { Converted } from "./convert-project.ts";
 import { explainDataMove } from "./data-place.ts";
-import { keepEarlierSelector, mayReplaceEarlierObject } from "./earlier-form-objects.ts";
+import { keepLiveSelector } from "./live-selector.ts";
 import { keepMovedVariables } from "./moved-variables.ts";
 
 export interface FitOptions {
@@ -48,8 +47,7 @@ export function adaptProjectToNamespace(converted: Converted, options: FitOption
   const sourceLocation = (object: PlainObject | undefined) =>
     converted.objects.find((each) => each.object === object)?.at ?? converted.at;
   const own = earlier.filter(({ metadata }) => metadata.namespace === namespace);
-  const isAdopted = (object: PlainObject) => mayReplaceEarlierObject(object, project.objects);
-  const neighbours = { live, earlier: own, mayTakeOver: () => isForced, isAdopted };
+  const neighbours = { live, earlier: own, mayTakeOver: () => isForced };
   const clash = findProjectConflict(project, neighbours);
   if (clash !== undefined) {
     const isLive =
@@ -75,9 +73,7 @@ export function adaptProjectToNamespace(converted: Converted, options: FitOption
     throw new ComposeError(sourceLocation(given), twin.text + takeOver);
   }
   const workloads = parseWorkloads(project.objects);
-  const changes = listNewChanges(converted.changes, listOutdatedWorkloads(project.objects, live));
   const notes: Note[] = [
-    ...changes.map((note) => ({ ...note, text: `changed since an earlier release applied this file: ${note.text}` })),
     ...converted.notes.map((note) => ({ ...note, text: withClaimNames(note.text, separated.renamed) })),
     ...separated.findings.map(({ object, text }) => ({ ...sourceLocation(object), text })),
     ...findAbandonedData({ key, objects: [...separated.objects.values()], inactive, live }).map(
@@ -90,7 +86,7 @@ export function adaptProjectToNamespace(converted: Converted, options: FitOption
   const objects = converted.objects.flatMap(({ object: given, at }) => {
     const renamed = separated.objects.get(given);
     if (renamed === undefined) return [];
-    const object = keepEarlierSelector(renamed, live);
+    const object = keepLiveSelector(renamed, live);
     const kept = keepMovedVariables(object, { project: project.objects, live }, ({ key, configMap, isNew }) => {
       const text = `the dashboard has moved ${key} to the ConfigMap ${configMap}, which the role view can read: to keep it secret, remove the variable there, and apply again`;
       if (isNew && !isForced)

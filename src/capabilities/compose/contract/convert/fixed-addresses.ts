@@ -106,11 +106,6 @@ function addFixedService(pod: DraftPod, addresses: readonly FixedAddress[], conv
     },
     { [fixedAddressesAnnotation]: ordered.map(({ address }) => address).join(",") },
   );
-  for (const { value, address } of addresses)
-    conversion.noteChange(
-      value,
-      `${pod.main.key} now has the address ${address}, and its neighbours see its connections come from there. To keep the pod's own address, remove ipv4_address`,
-    );
   for (const { value, address } of further)
     conversion.note(
       value,

@@ -3,11 +3,11 @@
 import { healthSecondsMax } from "../lifecycle.ts";
 import { parseDurationSeconds } from "../units.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
+import { type Fields, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 /** Returns the probe for a check with a `test`. Without one, the board runs the image's check with the service's timings. */
-export function convertHealthCheck(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {
+export function convertHealthCheck(service: Value, pod: DraftPod): Fields | undefined {
   const check = service.get("healthcheck");
   const [kind, ...words] = check?.itemsAt("test").map((word) => word.text()) ?? [];
   if (check?.get("disable")?.asBoolean() || kind === "NONE") {
@@ -26,10 +26,6 @@ export function convertHealthCheck(service: Value, pod: DraftPod, conversion: Co
   };
   if (check === undefined || kind === undefined) {
     pod.addToLifecycle(service, { health: omitIfEmpty({ ...timings, ...start }) });
-    conversion.noteChange(
-      conversion.project.model,
-      "a service without a healthcheck test is now ready only while its image's HEALTHCHECK passes, if the image has one. To keep a service unchecked, give it `healthcheck: {disable: true}`",
-    );
     return undefined;
   }
   if ((kind !== "CMD" && kind !== "CMD-SHELL") || words.length === 0)

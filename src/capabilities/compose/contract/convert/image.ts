@@ -67,9 +67,8 @@ function readMountedImage(mount: Value): string | undefined {
 }
 
 /** Makes the build of an image a part of the pod, so that a new one replaces the pod. Returns whether there is a build. */
-export function followBuild(image: string, pod: DraftPod, { options }: Conversion, service?: Value): boolean {
-  // The kept files of earlier releases have the builds by service.
-  const version = options.builds?.get(fullImageName(image)) ?? (service && options.builds?.get(service.key));
+export function followBuild(image: string, pod: DraftPod, { options }: Conversion): boolean {
+  const version = options.builds?.get(fullImageName(image));
   if (version !== undefined) pod.contents.push(version);
   return version !== undefined;
 }
@@ -81,7 +80,7 @@ export function convertImage(service: Value, pod: DraftPod, conversion: Conversi
     throw (service.get("image") ?? service).error(
       `${JSON.stringify(image)} is not the name of an image: if it has a variable, set that in .env`,
     );
-  if (!followBuild(image, pod, conversion, service) && build !== undefined)
+  if (!followBuild(image, pod, conversion) && build !== undefined)
     conversion.note(
       service.getRequired("build"),
       `${image} is not built here: \`bramble apply\` builds it, or use \`docker build\` and \`bramble image load\``,

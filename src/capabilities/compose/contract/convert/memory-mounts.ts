@@ -16,13 +16,9 @@ function addMemoryVolume(mountPath: string, bytes: number, pod: DraftPod) {
   return { name, mountPath };
 }
 
-export function convertSharedMemory(size: Value, pod: DraftPod, conversion: Conversion): Fields {
+export function convertSharedMemory(size: Value, pod: DraftPod): Fields {
   const mount = addMemoryVolume("/dev/shm", parseByteSize(size), pod);
   pod.addToJsonAnnotation(tmpfsOptionsKey, mount.name, ["noexec"]);
-  conversion.noteChange(
-    size,
-    "/dev/shm is now emptied when the container restarts, and programs cannot run from there: if they must, list it under tmpfs with the option exec",
-  );
   return mount;
 }
 
@@ -60,9 +56,5 @@ export function addTmpfs(
   const mount = addMemoryVolume(path, size === undefined ? 0 : parseByteSize(at, size.slice("size=".length)), pod);
   // Docker's default comes first, because the last option counts.
   pod.addToJsonAnnotation(tmpfsOptionsKey, mount.name, ["noexec", ...known]);
-  conversion.noteChange(
-    at,
-    `${path} is now emptied when the container restarts, and has Docker's options: add the option exec if programs run from there`,
-  );
   return { ...mount, readOnly: written.includes("ro") || undefined };
 }

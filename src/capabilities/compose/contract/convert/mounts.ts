@@ -9,7 +9,6 @@ import {
   requiredPathsAnnotation,
   sizeLabel,
 } from "../annotations.ts";
-import { fleetFilesRules, perBoardClaimsRules } from "../earlier-rules.ts";
 import { baseName, relativePath, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts";
@@ -45,7 +44,7 @@ export function convertMounts(service: Value, pod: DraftPod, conversion: Convers
       return convertMount({ value, mountPath: value.getRequired("target").text(), readOnly, pod, conversion }, owner);
     }),
     ...service.itemsAt("tmpfs").map((item) => convertTmpfsItem(item, pod, conversion)),
-    ...(shm === undefined ? [] : [convertSharedMemory(shm, pod, conversion)]),
+    ...(shm === undefined ? [] : [convertSharedMemory(shm, pod)]),
     ...(["secrets", "configs"] as const).flatMap((key) =>
       service.itemsAt(key).map((grant) => secretOrConfigMount(key, grant, pod, conversion)),
     ),
@@ -123,7 +122,7 @@ function convertVolumeMount(mount: Mount, owner: Value): Fields {
   if (elsewhere !== undefined) return { ...elsewhere, subPath };
   const claim = external ?? toKubernetesName(source ?? `${owner.key}${mountPath}`);
   if (external !== undefined) conversion.shared.set(claim, { name: claim, isExternal: true });
-  const name = pod.isGlobal ? addPerBoardClaim(mount, claim, readClaimSize(declared)) : pod.addClaim(claim);
+  const name = pod.isGlobal ? pod.addPerBoardClaim(claim, readClaimSize(declared)) : pod.addClaim(claim);
   if (copies) pod.addToAnnotation(fillAnnotation, name);
   if (external !== undefined)
     conversion.note(
@@ -158,12 +157,6 @@ function convertVolumeMount(mount: Mount, owner: Value): Fields {
   const origin = source === undefined ? `${mountPath} of ${owner.key}` : `the volume ${source}`;
   addClaim(claim, origin, declared, conversion, readClaimSize(declared));
   return { name, mountPath, subPath, readOnly };
-}
-
-function addPerBoardClaim({ value, mountPath, pod, conversion }: Mount, claim: string, size?: string): string {
-  const change = `${mountPath} is the claim ${showClaim(claim, pod)} on each board, with the data that it has: the service restarts once`;
-  conversion.noteChange(value, change, perBoardClaimsRules);
-  return pod.addPerBoardClaim(claim, size);
 }
 
 /** The name by which a person finds the pod's claim. */
@@ -300,14 +293,7 @@ function mountHostPath({ value, mountPath, readOnly, pod, conversion }: Mount, p
         : undefined;
   const hostPath = { path, type: isEngineSocket(path) ? "Socket" : undefined };
   const name = pod.addVolume(baseName(path) || "root", { hostPath });
-  if (!mayCreatePath(value) && hostPath.type === undefined) {
-    pod.addToAnnotation(requiredPathsAnnotation, name);
-    conversion.noteChange(
-      value,
-      `${path} is no longer created if it is missing: the service restarts once, and waits for it. To keep it as it is, remove create_host_path`,
-      fleetFilesRules,
-    );
-  }
+  if (!mayCreatePath(value) && hostPath.type === undefined) pod.addToAnnotation(requiredPathsAnnotation, name);
   return { name, mountPath, readOnly, mountPropagation };
 }
 
@@ -360,10 +346,6 @@ function mountProjectFile(mount: Mount, source: string, shown: string): Fields {
   const below = subPath.slice(0, -name.length - 1) || undefined;
   const sent = addFileVolume({ ...volume, below, isCopied: true }, value, pod, conversion);
   pod.addToAnnotation(copyAnnotation, `${sent}=${pod.addClaim(claim)}`);
-  conversion.noteChange(
-    value,
-    `${shown} is now writable, in the claim ${claim}, which keeps the service on one board: add :ro to keep it read-only`,
-  );
   return { ...fields, subPath };
 }
 
@@ -390,10 +372,6 @@ function mountProjectFolder(mount: Mount, source: string, shown: string): Fields
   } else if (volume.files.length > 0) {
     const name = addFileVolume({ ...volume, below: subPath, isCopied: true }, value, pod, conversion);
     pod.addToAnnotation(copyAnnotation, `${name}=${pod.addClaim(claim)}`);
-    conversion.noteChange(
-      value,
-      `new and changed files of ${shown} are no longer writable for every user: give them to the service's user if it must change them`,
-    );
   }
   return fields;
 }
@@ -427,7 +405,7 @@ function mountDataFolder(mount: Mount, shown: string, kind: "folder" | "file" = 
   const [, top = shown, subPath] = /^((?:\.\.\/)*[^/]+)(?:\/(.+))?$/s.exec(shown) ?? [];
   const claim = toKubernetesName(top === "." ? "folder" : `${kind}-${top.replaceAll("..", "up")}`);
   if (pod.isGlobal)
-    return { claim, subPath, fields: { name: addPerBoardClaim(mount, claim), mountPath, subPath, readOnly } };
+    return { claim, subPath, fields: { name: pod.addPerBoardClaim(claim), mountPath, subPath, readOnly } };
   pod.hasFolderClaim = true;
   addClaim(claim, `the ${kind} ${top}`, value, conversion);
   return { claim, subPath, fields: { name: pod.addClaim(claim), mountPath, subPath, readOnly } };

@@ -50,7 +50,7 @@ function listTexts(service: Value, key: string): string[] {
   return service.itemsAt(key).flatMap((item) => item.text() || []);
 }
 
-/** Annotates the pod with its name servers. Returns them if `dnsConfig` can have them too, which older boards obey. */
+/** Annotates the pod with its name servers. Returns them if `dnsConfig` can have them too, because the pod needs no names of other services. */
 function convertNameServers(pod: DraftPod, conversion: Conversion): string[] | undefined {
   const servers = new Set<string>();
   for (const value of pod.main.itemsAt("dns")) {
@@ -62,12 +62,7 @@ function convertNameServers(pod: DraftPod, conversion: Conversion): string[] | u
   }
   if (!pod.isOnHostNetwork) for (const server of servers) pod.addToAnnotation(nameServersAnnotation, server);
   const isAlone = pod.isOnHostNetwork || conversion.project.services.length === pod.services.length;
-  if (isAlone || servers.size === 0) return omitIfEmpty([...servers]);
-  conversion.noteChange(
-    pod.main.getRequired("dns"),
-    `${pod.main.key} now asks ${[...servers].join(", ")}, so it no longer resolves the names of boards, nor SERVICE.PROJECT. To keep those, remove dns`,
-  );
-  return undefined;
+  return isAlone ? omitIfEmpty([...servers]) : undefined;
 }
 
 function findNameServerProblem(server: string, earlier: number, pod: DraftPod): string | undefined {
@@ -95,14 +90,8 @@ function convertHostname(pod: DraftPod, conversion: Conversion): string | undefi
   const label = dnsLabel(first) === undefined ? first : undefined;
   if (label === name) return label;
   const before = label ?? "the pod's name";
-  if (isHostname(name)) {
-    pod.annotations.set(hostnameAnnotation, name);
-    conversion.noteChange(
-      written,
-      `the host name is now ${name}, and was ${before}. If the program names its data after the host, write the old name`,
-    );
-  } else
-    conversion.note(written, `the container's own host name is ${before}: use at most 64 letters, digits and . _ -`);
+  if (isHostname(name)) pod.annotations.set(hostnameAnnotation, name);
+  else conversion.note(written, `the container's own host name is ${before}: use at most 64 letters, digits and . _ -`);
   return label;
 }
 

@@ -28,7 +28,7 @@ export function addNetworkPolicies(pods: readonly PodWithPorts[], conversion: Co
     if (pod.networkOf !== undefined && ports[0] !== undefined)
       throw ports[0].value.error(`${pod.main.key} uses the network of ${pod.networkOf}: publish this port there`);
     const peers = members.filter((other) => shareNetwork(networks, other.networks)).map(({ name }) => name);
-    // A pod without networks may exchange nothing. Earlier releases gave that policy the pod's own name.
+    // A pod without networks may exchange nothing.
     const name = networks.length === 0 ? pod.name : `${pod.name}${projectPolicySuffix}`;
     const rules =
       networks.length === 0
@@ -45,14 +45,7 @@ export function addNetworkPolicies(pods: readonly PodWithPorts[], conversion: Co
       },
       { spec: { podSelector: { matchLabels: { [appNameLabel]: pod.name } }, ...rules } },
     );
-    if (networks.length > 0) noteIsolation(pod, networks, active, conversion);
   }
-  const [first] = pods.filter(({ pod }) => readJoinedNetworks(pod.main, conversion).length > 0);
-  if (first !== undefined)
-    conversion.noteChange(
-      first.pod.main,
-      "other projects and pods now reach only published ports, and the services of a network reach one another whatever your own NetworkPolicies allow: to open another port, publish it, share a network, or add a NetworkPolicy. Multicast and broadcasts no longer pass between the pods of its boards: for those, use network_mode: host",
-    );
 }
 
 /** Lists the services of profiles that are not chosen. They may still run, because an apply leaves them alone. */
@@ -95,24 +88,4 @@ function toPortRanges(ports: readonly Port[]): Fields[] {
         return { protocol, port, endPort: last > port ? last : undefined };
       });
   });
-}
-
-/** Declares what the pod could reach under earlier releases, and cannot reach any more. */
-function noteIsolation(
-  { main }: DraftPod,
-  networks: readonly JoinedNetwork[],
-  members: readonly Member[],
-  conversion: Conversion,
-): void {
-  const apart = members.filter((other) => other.networks.length > 0 && !shareNetwork(networks, other.networks));
-  if (apart.length > 0)
-    conversion.noteChange(
-      main,
-      `networks now isolate, so ${main.key} no longer reaches ${apart.map(({ name }) => name).join(", ")}: to keep that, give them a common network`,
-    );
-  if (isOnlyInternal(networks))
-    conversion.noteChange(
-      main,
-      `${main.key} no longer reaches the LAN or the internet, because all its networks are internal: to keep that, add another network to it`,
-    );
 }

@@ -45,12 +45,6 @@ it("gives aliases and links only to their own networks", () => {
   expect(networks("db-address")[0].aliases).toContain("sql");
 });
 
-it("tells a project of an earlier release what is cut off now", () => {
-  const changes = converted(shop).changes.join("\n");
-  expect(changes).toContain("proxy no longer reaches db");
-  expect(changes).toContain("db no longer reaches the LAN");
-});
-
 it.each([
   ["scale: 2", ["a-address", "a-address-2"]],
   ["scale: 9", []],

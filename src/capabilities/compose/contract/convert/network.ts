@@ -64,11 +64,6 @@ export function addDnsNames(pod: DraftPod, conversion: Conversion): void {
     );
   adviseOnNames(pod, conversion);
   if (pod.networkOf !== undefined) pod.annotations.set(networkOfAnnotation, pod.networkOf);
-  for (const { scope, name, value } of networks.filter((network) => network.scope !== "project"))
-    conversion.noteChange(
-      value,
-      `the network ${name} now joins all projects that name it, and their short names resolve on it: ${scope === "named" ? "remove its name" : "remove external"} to keep it to this project`,
-    );
 }
 
 /**

@@ -27,11 +27,6 @@ export interface Port {
 export function readPorts(pod: DraftPod, conversion: Conversion): Port[] {
   const written = pod.services.flatMap((service) => service.itemsAt("ports")).map(readPort);
   const isLanOnly = isOnlyOnLan(pod, conversion);
-  if (isLanOnly && written[0] !== undefined)
-    conversion.noteChange(
-      written[0].value,
-      `as with Docker, ${pod.main.key} now answers only at its own address on the LAN. To keep its ports at the boards' addresses, add it to the network default`,
-    );
   const ports = written.filter(({ value, target, published = target, address }) => {
     if (pod.isOnHostNetwork || isLanOnly) {
       const place = pod.isOnHostNetwork ? "network_mode: host" : "an address on the LAN";
@@ -100,11 +95,6 @@ export function publishPorts(
     pod,
     conversion,
   );
-  if (board !== undefined && isSingle && balanced[0] !== undefined)
-    conversion.noteChange(
-      balanced[0].value,
-      `${pod.main.key} now runs on ${board} unless its claims are elsewhere, so that it sees its clients' addresses there. To keep it on another board, add "node.hostname == BOARD" to deploy.placement.constraints`,
-    );
   for (const port of ports) warnOfPort(port, conversion);
   if (isOnBoard && board === undefined && isSingle && balanced[0] !== undefined)
     conversion.note(

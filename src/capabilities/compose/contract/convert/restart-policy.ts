@@ -1,7 +1,6 @@
 /** `restart` and `deploy.restart_policy`: whether a service is a Job, and when its container is started again. */
 
 import type { Value } from "../value.ts";
-import type { Conversion } from "./conversion.ts";
 import type { Dependency } from "./dependencies.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
@@ -38,11 +37,7 @@ function readRestartPolicy(service: Value): RestartPolicy {
 }
 
 /** Returns the policy of the pod's Job. If the pod is no Job, adds the policies to its containers instead. */
-export function convertRestartPolicies(
-  pod: DraftPod,
-  dependencies: readonly Dependency[],
-  conversion: Conversion,
-): JobPolicy | undefined {
+export function convertRestartPolicies(pod: DraftPod, dependencies: readonly Dependency[]): JobPolicy | undefined {
   const { main } = pod;
   const mode = main.get("deploy", "mode");
   if (mode !== undefined && !/^(replicated(-job)?|global)$/.test(mode.text()))
@@ -57,17 +52,12 @@ export function convertRestartPolicies(
   }
   if (isAwaited && pod.services.length > 1)
     throw main.error(`${main.key} never completes, because it shares its network: depend on service_started`);
-  for (const service of pod.services) addContainerPolicy(service, pod, dependencies, conversion);
+  for (const service of pod.services) addContainerPolicy(service, pod, dependencies);
   return undefined;
 }
 
 /** A service without a policy is restarted after a failure, unlike with Docker: on a board, nobody else would do it. */
-function addContainerPolicy(
-  service: Value,
-  pod: DraftPod,
-  dependencies: readonly Dependency[],
-  conversion: Conversion,
-): void {
+function addContainerPolicy(service: Value, pod: DraftPod, dependencies: readonly Dependency[]): void {
   const { when, retries } = readRestartPolicy(service);
   const isAwaited = mustComplete(service, dependencies);
   if (when === "always" && !isAwaited) return;
@@ -76,12 +66,6 @@ function addContainerPolicy(
     retries: isAwaited && when === undefined ? 0 : retries,
     mayComplete: isAwaited || !isServer(service, pod, dependencies) || undefined,
   });
-  const afterFailures =
-    retries === undefined ? "" : retries === 0 ? ", or after a failure" : `, or after ${retries + 1} failures`;
-  conversion.noteChange(
-    service,
-    `${service.key} is no longer started again after it ends with status 0${afterFailures}. To keep restarting it, write \`restart: always\``,
-  );
 }
 
 function mustComplete(service: Value, dependencies: readonly Dependency[]): boolean {

@@ -12,7 +12,7 @@ export function describeSharing(
   conversion: Conversion,
 ): Pick<Lifecycle, "ownProcesses" | "volumesFrom"> {
   return {
-    ownProcesses: omitIfEmpty(listOwnProcesses(pod, conversion)),
+    ownProcesses: omitIfEmpty(listOwnProcesses(pod)),
     volumesFrom: omitIfEmpty(pod.services.flatMap((service) => listLoans(service, pod, pods, conversion))),
   };
 }
@@ -42,18 +42,11 @@ export function findWritingPartners(
 }
 
 /** `init` and `pid: host` become fields of the whole pod. Lists the containers that have asked for neither. */
-function listOwnProcesses({ services }: DraftPod, conversion: Conversion): string[] {
+function listOwnProcesses({ services }: DraftPod): string[] {
   const sharesProcesses = (service: Value) =>
     service.get("init")?.asBoolean() === true || /^(host$|service:)/.test(service.get("pid")?.text() ?? "");
   if (!services.some(sharesProcesses)) return [];
-  const apart = services.filter((service) => !sharesProcesses(service));
-  for (const service of apart)
-    conversion.noteChange(
-      service,
-      `${service.key} now has its own processes from its next start on, and is process 1`,
-      3,
-    );
-  return apart.map(({ key }) => toKubernetesName(key));
+  return services.filter((service) => !sharesProcesses(service)).map(({ key }) => toKubernetesName(key));
 }
 
 interface Lender {
@@ -66,11 +59,8 @@ interface Lender {
 function listLoans(service: Value, pod: DraftPod, pods: readonly DraftPod[], conversion: Conversion) {
   return [...findLenders(service, pods)].flatMap(([name, { from, pod: other, readOnly }]) => {
     const obstacle = findObstacle(pod, other);
-    if (obstacle === undefined) {
-      const change = `${service.key} now also mounts the VOLUMEs of the image of ${name} from its next pod on, and must then run on their board`;
-      conversion.noteChange(from, change, 3);
+    if (obstacle === undefined)
       return { container: toKubernetesName(service.key), app: other.name, lender: toKubernetesName(name), readOnly };
-    }
     conversion.note(
       from,
       `with ${obstacle}, volumes_from brings the mounts of ${name}, but not the VOLUMEs of its image: list those under its volumes, too`,

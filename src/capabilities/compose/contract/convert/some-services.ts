@@ -1,6 +1,4 @@
-/** Narrows a converted project to some of its services, as in `docker compose up web`. */
-import { z } from "zod";
-import { annotationItems, appNameLabel, startsAfterAnnotation } from "../annotations.ts";
+import { appNameLabel } from "../annotations.ts";
 import { ComposeError } from "../notes.ts";
 import { parseWorkloads } from "../workload-data.ts";
 import { toKubernetesName } from "./conversion.ts";
@@ -10,10 +8,6 @@ export interface ServiceChoice {
   readonly names: readonly string[];
   readonly withDependencies: boolean;
 }
-
-const specSchema = z.object({
-  template: z.object({ metadata: z.object({ annotations: z.record(z.string(), z.string()).optional() }) }),
-});
 
 /** Keeps the objects of the chosen services, and those that belong to no service. Throws `ComposeError`. */
 export function keepServices(converted: Converted, { names, withDependencies }: ServiceChoice): Converted {
@@ -27,11 +21,8 @@ export function keepServices(converted: Converted, { names, withDependencies }: 
     chosen.add(found.service);
   }
   // The loop also visits the services that it adds.
-  for (const service of withDependencies ? chosen : []) {
-    const spec = specSchema.safeParse(workloads.find((each) => each.service === service)?.object["spec"]).data;
-    for (const item of annotationItems(spec?.template.metadata ?? {}, startsAfterAnnotation))
-      chosen.add(item.split(/[/=]/)[0]);
-  }
+  for (const service of withDependencies ? chosen : [])
+    for (const { app } of workloads.find((each) => each.service === service)?.dependencies ?? []) chosen.add(app);
   const others = workloads.map(({ service }) => service).filter((service) => !chosen.has(service));
   if (others.length === 0) return converted;
   return {

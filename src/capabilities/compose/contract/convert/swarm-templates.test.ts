@@ -49,10 +49,9 @@ it.each([
   "{{ value_json.Node.Hostname | int }}",
   '{{"'.repeat(50_000),
 ])("leaves the braces of other programs alone: %#", (text) => {
-  const { find, notes, changes } = run({ environment: { FORMAT: text } });
+  const { find, notes } = run({ environment: { FORMAT: text } });
   expect(find("Secret", "meter-environment").data).toEqual({ FORMAT: btoa(text) });
   expect(notes).toEqual([]);
-  expect(changes.join()).not.toContain("Swarm");
 });
 
 it("keeps the rest of a secret value out of the workload", () => {

@@ -5,7 +5,6 @@
 import { envVarName } from "#api/validation/names.ts";
 import { hashName } from "#lib/hash-name.ts";
 import { ownValue } from "#lib/own-value.ts";
-import { fleetFilesRules } from "../earlier-rules.ts";
 import { podFieldPaths } from "../pod-fields.ts";
 import { Value } from "../value.ts";
 import type { Conversion, Fields } from "./conversion.ts";
@@ -41,13 +40,7 @@ function expand(value: Value, subject: string, values: TemplateValues, conversio
   if (parts === undefined) return;
   for (const problem of problems ?? []) conversion.note(value, `in ${subject}, ${problem}`);
   if (listFields(parts).length > 0) conversion.templates.set(value, parts);
-  else if (parts.join("") === value.text()) return;
-  else value.data = parts.join("");
-  conversion.noteChange(
-    value,
-    `Swarm's templates in ${subject} now get their values, and were passed on as text. To keep one as text, write it as {{\`{{…}}\`}}`,
-    fleetFilesRules,
-  );
+  else if (parts.join("") !== value.text()) value.data = parts.join("");
 }
 
 /** Only the path of a bind mount on a board can differ among pods. */

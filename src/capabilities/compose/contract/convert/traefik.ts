@@ -221,11 +221,6 @@ function addIngress(router: Router, all: readonly Router[], { pod, labels, conve
     { apiVersion: "networking.k8s.io/v1", kind: "Ingress", name, annotations, ...object },
     { spec: { tls, rules: toIngressRules(routes, { service }, middlewares.strippedPrefix, wide) } },
   );
-  if (router.isSecure || Object.keys(middlewares.settings).length + middlewares.guards.length > 0)
-    conversion.noteChange(
-      rule,
-      `the TLS and the middlewares of the router ${router.name} now apply, so HTTP may be redirected to HTTPS: remove those labels to keep the site as it is`,
-    );
 }
 
 /** Traefik's prefix `/admin` also matches `/admin.php`. An Ingress's does not, so another router would serve that page. */

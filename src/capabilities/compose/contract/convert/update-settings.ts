@@ -5,7 +5,6 @@ import {
   policyAnnotation,
 } from "#capabilities/rollouts/contract/annotations.ts";
 import { restartAnnotation } from "#capabilities/rollouts/contract/values/variant.ts";
-import { fleetFilesRules } from "../earlier-rules.ts";
 import { parseDurationSeconds } from "../units.ts";
 import type { Value } from "../value.ts";
 import type { Conversion, Fields } from "./conversion.ts";
@@ -21,7 +20,7 @@ export const workloadLabels: readonly string[] = [
 
 /** The annotations of the pod's workload, unless that is a Job. */
 export function readUpdateAnnotations(pod: DraftPod, conversion: Conversion): Fields {
-  const labels = listWorkloadLabels(pod, conversion).map((label) => [label.key, label.text()]);
+  const labels = listWorkloadLabels(pod).map((label) => [label.key, label.text()]);
   return {
     ...(asksForRollback(pod, conversion) && { [autoRollbackAnnotation]: "true" }),
     ...Object.fromEntries(labels),
@@ -30,7 +29,7 @@ export function readUpdateAnnotations(pod: DraftPod, conversion: Conversion): Fi
 
 export function warnOfJobLabels(pod: DraftPod, conversion: Conversion): void {
   const deployed = workloadLabels.flatMap((key) => pod.main.get("deploy", "labels", key) ?? []);
-  for (const label of [...listWorkloadLabels(pod, conversion), ...deployed])
+  for (const label of [...listWorkloadLabels(pod), ...deployed])
     conversion.note(
       label,
       `${label.key} has no effect, because ${pod.main.key} runs once, as a Job: remove it, or write \`restart: always\``,
@@ -38,8 +37,8 @@ export function warnOfJobLabels(pod: DraftPod, conversion: Conversion): void {
 }
 
 /** Lists those outside the main service's `deploy.labels`, which all go to the workload. The main service's come last. */
-function listWorkloadLabels({ services, main }: DraftPod, conversion: Conversion): Value[] {
-  const labels = services
+function listWorkloadLabels({ services, main }: DraftPod): Value[] {
+  return services
     .toReversed()
     .flatMap((service) => [
       service.get("annotations"),
@@ -47,13 +46,6 @@ function listWorkloadLabels({ services, main }: DraftPod, conversion: Conversion
       service === main ? undefined : service.get("deploy", "labels"),
     ])
     .flatMap((all) => workloadLabels.flatMap((key) => all?.get(key) ?? []));
-  for (const label of labels)
-    conversion.noteChange(
-      label,
-      `${label.key} now has an effect here, and its move to the workload may restart ${main.key} once`,
-      fleetFilesRules,
-    );
-  return labels;
 }
 
 /** Whether one of the pod's services has `failure_action: rollback`. */
@@ -84,8 +76,6 @@ export function convertUpdatePace(pod: DraftPod, conversion: Conversion): Fields
   // Swarm waits only between containers.
   const hasSeveral = pod.isGlobal || pod.replicas > 1;
   const minReadySeconds = (hasSeveral && delay && parseDurationSeconds(delay)) || undefined;
-  if (update !== undefined && (minReadySeconds !== undefined || (pod.isGlobal && batch !== 1)))
-    conversion.noteChange(update, `update_config now sets the pace of ${pod.main.key}'s updates`, fleetFilesRules);
   const type = "RollingUpdate";
   if (pod.isGlobal)
     return {

@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
-import { converted, loaded } from "#test/support/capabilities/compose/contract/converted.ts";
+import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 import { lifecycleAnnotation } from "../lifecycle.ts";
-import { convertProject } from "./convert-project.ts";
 
 const convert = (services: string) => converted(`services: {${services}}`);
 
@@ -10,7 +9,6 @@ it("keeps the restart policy and the image's health settings out of the pod temp
   const changed = convert("a: {image: a, healthcheck: {interval: 5s, start_interval: 1s}}");
   expect(changed.template("a")).toEqual(plain.template("a"));
   expect(changed.notes).toEqual([]);
-  expect(changed.changes.join()).toContain("a is no longer started again after it ends with status 0");
 });
 
 it.each([
@@ -33,15 +31,6 @@ it("follows volumes_from through other services, and warns where a VOLUME has no
   ]);
   expect(notes).toEqual([
     expect.stringContaining("with `order: start-first`, volumes_from brings the mounts of c, but"),
-  ]);
-});
-
-it("declares both as changes since 0.7.0, so that a source holds the project", () => {
-  const file = 'services: {a: {image: a, init: true}, b: {image: b, network_mode: "service:a", volumes_from: [a]}}';
-  const { changes } = convertProject(loaded(file), {});
-  expect(changes.filter(({ rules }) => rules === 3).map(({ text }) => text)).toEqual([
-    expect.stringContaining("b now has its own processes"),
-    expect.stringContaining("b now also mounts the VOLUMEs"),
   ]);
 });
 

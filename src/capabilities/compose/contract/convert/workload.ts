@@ -43,17 +43,12 @@ export function addWorkloads(fieldsByPod: ReadonlyMap<DraftPod, PodFields>, conv
     const fields = fieldsByPod.get(pod);
     assert(fields !== undefined, "sorting adds no pod");
     const own = dependencies.filter((dependency) => dependency.pod === pod);
-    const optional = addWaits(pod, own, conversion);
-    const job = convertRestartPolicies(pod, dependencies, conversion);
+    const optional = addWaits(pod, own);
+    const job = convertRestartPolicies(pod, dependencies);
     // With `restart: true`, the other pod's template counts as content, so that its change replaces this pod too.
     const followed = [
       ...new Set(own.filter((each) => each.restarts && isBetweenPods(each)).map((each) => each.otherPod)),
     ];
-    for (const other of followed)
-      conversion.noteChange(
-        pod.main,
-        `${pod.main.key} is now restarted with each change of ${other.main.key}, because of \`restart: true\` or a link`,
-      );
     pod.contents.push(...followed.map((other) => templates.get(other)));
     const template = buildPodTemplate(pod, fields, conversion, job?.restartPolicy);
     templates.set(pod, template);

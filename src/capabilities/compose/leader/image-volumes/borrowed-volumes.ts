@@ -10,7 +10,7 @@ import { replicaAnnotation, type Workload } from "./plan.ts";
 
 /**
  * Returns `pod` itself if it lacks no such claim. A path that the container mounts already stays as it is, so a service
- * keeps the claim that an earlier release has made for its own image.
+ * keeps a claim that it has for its own image.
  */
 export function withBorrowedVolumes(pod: Pod, claimsOf: (app: string) => readonly PersistentVolumeClaim[]): Pod {
   const { labels, annotations } = pod.metadata;

@@ -47,7 +47,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
     await relabelClaims(pod, service, signal);
     if (isPodFinished(pod) || isTerminating(pod)) return done;
     if (pod.metadata.annotations?.[imageVolumesAnnotation] === undefined) {
-      // An earlier release's leader created this pod. It keeps running, and its board reports data without a claim.
+      // The pod is older than its workload's project label. It keeps running, and its board reports data without a claim.
       const metadata = { uid: pod.metadata.uid, annotations: { [imageVolumesAnnotation]: imageVolumeMode(service) } };
       const written = await client.mergePatch(podResource, pod.metadata, { metadata }, signal);
       await pods.whenCaughtUp(written.metadata.resourceVersion, signal);

@@ -4,10 +4,11 @@ import { z } from "zod";
 import { ApiError } from "#api/api-error.ts";
 import { formatTime } from "#api/meta/time.ts";
 import type { FilteredRequest } from "#apiserver/api-plugin.ts";
+import { historyPageFields } from "#previous-release/contract/history-page.ts";
 import type { HistoryPage } from "../../contract/read-history.ts";
 import type { FleetHistory } from "../record/fleet-history.ts";
 import { isOpenKey, namespaceOfKey, parseStoredEntry, type StoredEntry } from "../record/stored-entry.ts";
-import { findNamespaceUid, listEntryKeys, listOlderVoters } from "../record/stored-history.ts";
+import { findNamespaceUid, listEntryKeys } from "../record/stored-history.ts";
 import { groupEntries } from "./group-entries.ts";
 import { findOwnShare } from "./own-share.ts";
 import { lastedInto, matchesFilter, toPublicEntry } from "./plan.ts";
@@ -62,7 +63,7 @@ export async function answerHistory(history: FleetHistory, request: FilteredRequ
     now: formatTime(now.dateMs),
     omitted: Math.max(0, shown.length - limit),
     damaged,
-    waitsFor: await listOlderVoters(store),
+    ...historyPageFields,
   };
 }
 

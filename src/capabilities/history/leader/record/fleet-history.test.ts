@@ -1,8 +1,6 @@
 /** Drafts go through a voter's store, and are read from its API. */
 import { expect, it, vi } from "vitest";
 import { namespaceResource } from "#api/kinds/namespace.ts";
-import { nodeResource } from "#api/kinds/node.ts";
-import { makeNode } from "#test/support/client/objects.ts";
 import { fillHistory } from "#test/support/history/fill-history.ts";
 import { HistoryFleet, startMs } from "#test/support/history/history-fleet.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
@@ -53,20 +51,14 @@ it("writes a group at once, and nothing for a known id", async () => {
   expect(await fleet.read({ limit: 1 })).toMatchObject({ entries: [{ title: "boot" }], omitted: 1 });
 });
 
-it("keeps drafts, with their times, while there is no leader and while a voter is too old", async () => {
+it("keeps drafts, with their times, while there is no leader", async () => {
   const fleet = await HistoryFleet.open();
-  const setFeatures = (declaredFeatures: string[]) =>
-    fleet.run.client.mergePatchStatus(nodeResource, { name: "b1" }, { status: { declaredFeatures } });
-  await fleet.run.client.create(nodeResource, { ...makeNode("b1"), metadata: { name: "b1" } });
-  await setFeatures(["Trash"]);
-  await record(fleet, "upgrade");
-  expect(await fleet.read()).toMatchObject({ entries: [], waitsFor: ["b1"] });
-  await setFeatures(["History"]);
   fleet.store.leader = "none";
+  await record(fleet, "upgrade");
   await fleet.pass(40);
   fleet.store.leader = "there";
   await fleet.pass(4);
-  expect(await fleet.read()).toMatchObject({ entries: [{ startsAt: "2027-05-01T20:00:01Z" }], waitsFor: [] });
+  expect(await fleet.read()).toMatchObject({ entries: [{ startsAt: "2027-05-01T20:00:01Z" }] });
 });
 
 it("drops a leader's drafts when its term has ended", async () => {

@@ -14,12 +14,11 @@ import { HistoryClock } from "./history-clock.ts";
 import type { Moment } from "./plan.ts";
 import { type Change, prepareWrite } from "./prepare-write.ts";
 import { clockKey } from "./stored-entry.ts";
-import { findNamespaceUid, listOlderVoters } from "./stored-history.ts";
+import { findNamespaceUid } from "./stored-history.ts";
 
 /** A power cut loses the drafts of at most this time. */
 const groupMs = 3_000;
 const groupSizeMax = 200;
-const olderVotersMs = 30_000;
 
 export class FleetHistory implements History {
   readonly store: PluginStore;
@@ -110,7 +109,6 @@ export class FleetHistory implements History {
     while (this.#waiting.length > 0 && !this.#signal.aborted) {
       try {
         await delay(this.#clock, groupMs, this.#signal);
-        while ((await listOlderVoters(this.store)).length > 0) await delay(this.#clock, olderVotersMs, this.#signal);
         const groupCount = Math.ceil(this.#waiting.length / groupSizeMax);
         for (let group = 0; group < groupCount; group += 1) await this.#writeGroup();
       } catch (error) {

@@ -1,5 +1,4 @@
 /** Reads from the store what writers and readers of the history both need. */
-import { programLacks } from "#api/declared-features.ts";
 import { namespaceResource } from "#api/kinds/namespace.ts";
 import type { ObjectMeta } from "#api/meta/object-meta.ts";
 import { decodeObject } from "#apiserver/storage/object-codec.ts";
@@ -20,9 +19,4 @@ export async function findNamespace({ reader }: PluginStore, name: string): Prom
 
 export async function findNamespaceUid(store: PluginStore, name: string): Promise<string | undefined> {
   return (await findNamespace(store, name))?.uid;
-}
-
-/** As leaders, these would leave problems open, and their API would not answer readers. */
-export async function listOlderVoters(_: PluginStore): Promise<string[]> {
-  return [];
 }

@@ -29,7 +29,7 @@ export async function checkStoredBuild({ store, catalogue }: BoardBlobs, root: B
   };
 }
 
-/** A board stores a release for itself. Other images it stores for the fleet, where earlier releases need the originals. */
+/** A board stores a release for itself. Other images it stores for the fleet, whose boards may lack the base of a stand-in. */
 const takesStandIns = ({ image }: BuildToStore) => image !== undefined && isReleaseImage(image);
 
 /** Fetches the missing blobs from the boards in `holders`. */

@@ -29,7 +29,6 @@ function plan(boards: readonly string[], status: LoadedImage["status"], pins: re
       metadata: { name: words[0], annotations },
       status: {
         conditions,
-        nodeInfo: { kubeletVersion: `v1.34.0+bramble.${words.includes("old") ? "0.1.0" : "0.6.0"}` },
       },
     });
   });
@@ -107,13 +106,6 @@ it("a board keeps an earlier build that pods still run until the new keepers hav
     builds: [{ digest: last }, { digest: earlier, holders: ["b"] }],
   });
   expect(plan(["a has earlier", "b earlier", "c has earlier"], status, [pin]).keepers).toEqual(["a", "c"]);
-});
-
-it("passes over a board whose release takes no loaded image, and names it if a copy is missing", () => {
-  expect(plan(["a old", "b", "c has"], {}).keepers).toEqual(["b", "c"]);
-  expect(plan(["a old", "c has"], {}).conditions?.[0]?.message).toBe(
-    "1 of 2: boards of a release before 0.5.0 take no copy; upgrade a",
-  );
 });
 
 it("lists the holders that give to other sites before the metered ones", () => {

@@ -11,7 +11,7 @@ import {
   storedImagesAnnotation,
 } from "../../contract/image-settings.ts";
 import { listSourceDigests } from "../../contract/loaded-digests.ts";
-import { type LoadedImage, lacksLoadedImageSupport, type StoredBuild } from "../../contract/loaded-image.ts";
+import type { LoadedImage, StoredBuild } from "../../contract/loaded-image.ts";
 import { copiedCondition } from "../../contract/loaded-image-copies.ts";
 
 export interface StoringFacts {
@@ -29,7 +29,6 @@ interface Board {
   readonly isReady: boolean;
   readonly isLost: boolean;
   readonly isFull: boolean;
-  readonly isTooOld: boolean;
   readonly shares: boolean;
   readonly stored: readonly string[];
 }
@@ -61,7 +60,6 @@ export function planStoringBoards({ metadata, spec, status }: LoadedImage, facts
       board.stored.length,
     ].map(Number);
   const chosen = boards
-    .filter((board) => !board.isTooOld)
     .filter((board) => !board.isLost && (hasBuild(board) || !board.isFull) && (board.isReady || isStoringBoard(board)))
     .sort((a, b) => rank(a).reduce((order, value, at) => order || value - (rank(b)[at] ?? 0), 0))
     .slice(0, spec.copies);
@@ -81,10 +79,7 @@ export function planStoringBoards({ metadata, spec, status }: LoadedImage, facts
   const condition = {
     type: copiedCondition,
     observedGeneration: metadata.generation,
-    ...computeCopiedCondition(holders, chosen, Math.min(spec.copies, boards.length), {
-      isArriving,
-      tooOld: boards.filter((board) => board.isTooOld),
-    }),
+    ...computeCopiedCondition(holders, chosen, Math.min(spec.copies, boards.length), isArriving),
   };
   return {
     keepers: boardNames(storing).toSorted(),
@@ -113,7 +108,6 @@ function summarizeBoard(node: Node, { isLost }: StoringFacts): Board {
     isReady: isConditionTrue(status.conditions, "Ready"),
     isLost: isLost(name),
     isFull: isConditionTrue(status.conditions, "DiskPressure"),
-    isTooOld: lacksLoadedImageSupport(node),
     shares: sharesImages(annotations, annotations?.[meteredAnnotation] === "true"),
     stored: annotations?.[storedImagesAnnotation]?.split(" ").filter(Boolean) ?? [],
   };
@@ -125,7 +119,7 @@ function computeCopiedCondition(
   holders: readonly Board[],
   chosen: readonly Board[],
   wanted: number,
-  { isArriving, tooOld }: { readonly isArriving: boolean; readonly tooOld: readonly Board[] },
+  isArriving: boolean,
 ) {
   const present = holders.filter(({ isLost }) => !isLost);
   const count = `${present.length} of ${wanted}`;
@@ -146,11 +140,6 @@ function computeCopiedCondition(
     );
   }
   const waiting = chosen.filter((board) => !holders.includes(board));
-  if (waiting.length === 0 && tooOld.length > 0)
-    return falseCondition(
-      "NoBoard",
-      `boards of a release before 0.5.0 take no copy; upgrade ${boardNames(tooOld).join(", ")}`,
-    );
   if (waiting.length === 0) return falseCondition("NoBoard", "no further board is ready and has room");
   return falseCondition("Copying", `copying to ${boardNames(waiting).join(", ")}`);
 }

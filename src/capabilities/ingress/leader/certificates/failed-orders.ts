@@ -11,7 +11,7 @@ import { issuerNamespace } from "./read-issuer.ts";
 export const failedOrdersMap = { namespace: issuerNamespace, name: "certificate-orders" };
 type Entries = Readonly<Record<string, string>> | undefined;
 
-/** Releases before 0.8.0 accept no further words in an entry, so its reason has a key of its own. */
+/** The reason of a failure is free text, so it has a key of its own. */
 const reasonSuffix = "_reason";
 const reasonLengthMax = 600;
 const keyLengthMax = 253;

@@ -140,7 +140,7 @@ function findForeignUses(ingresses: readonly Ingress[], world: IngressInputs): r
   ]);
 }
 
-/** Reports an unshared host or Service that is still in use: from an earlier release, or no longer shared. */
+/** Reports an unshared host or Service that is still in use, as after its sharing has ended. */
 function reportUseWithoutConsent({ ingress, reason, message, hostOwner }: ForeignUse): readonly IngressProblem[] {
   return [
     { ingress, reason, message: `it is still served, but ${message}` },

@@ -41,8 +41,6 @@ const connectMsMax = 10_000;
 const stableMs = 60_000;
 /** Failures before one is reported; enough for a broker to restart. */
 const failuresMin = 3;
-/** The finalizer is refused while a voter has an earlier release. */
-const finalizerRetryMs = 60_000;
 
 export async function exportTopics(context: DestinationContext, job: Job): Promise<void> {
   const { clock, random } = context;
@@ -127,8 +125,7 @@ async function publishUntilDisconnected(
     while (cause === undefined && isSame()) {
       const isHeld = await writeFinalizer(context, job, true);
       const isWritten = await writeDeliveryCondition(context, job, undefined);
-      const settledMs = isHeld ? Number.POSITIVE_INFINITY : finalizerRetryMs;
-      await job.bell.wait(clock, isWritten ? settledMs : retry.delayMsMin);
+      await job.bell.wait(clock, isHeld && isWritten ? Number.POSITIVE_INFINITY : retry.delayMsMin);
     }
     return cause;
   } finally {

@@ -113,6 +113,7 @@ it("asks again when the deletion arrives, and after a no waits for another turn"
   await answers("Free");
   await bench.pass(60_000);
   expect([bench.containers(), condition()?.message]).toEqual([before, "passed turn 1: the container main may stop"]);
+  expect(findCondition(bench.reported("1").status.conditions, "bramble.io/PassedTurn")?.message).toBe("1");
   put({ passesTurn: true, turn: 2 }, deletion);
   await stops();
 });

@@ -2,7 +2,7 @@
 import type { ExtensionHost } from "#agent/extension.ts";
 import type { SliceView } from "#agent/slice/slice-view.ts";
 import { stopRequestAnnotation } from "../../contract/busy/annotations.ts";
-import { buildMayStopCondition, withoutStop } from "../../contract/busy/stop-request.ts";
+import { buildMayStopCondition, buildPassedTurnCondition, withoutStop } from "../../contract/busy/stop-request.ts";
 import { AskedPod } from "./asked-pod.ts";
 
 export class StopRequests {
@@ -33,6 +33,11 @@ export class StopRequests {
   conditionFor(uid: string): ReturnType<typeof buildMayStopCondition> | undefined {
     const answer = this.#asked.get(uid)?.answer;
     return answer && buildMayStopCondition(answer);
+  }
+
+  passedTurnFor(uid: string): ReturnType<typeof buildPassedTurnCondition> {
+    const answer = this.#asked.get(uid)?.answer;
+    return answer && buildPassedTurnCondition(answer);
   }
 
   end(): void {

@@ -17,6 +17,8 @@ export const evenIfBusyAnnotation = "bramble.io/even-if-busy";
 
 /** A pod's condition: the board's answer to a stop request. */
 export const mayStopCondition = "bramble.io/MayStop";
+/** A pod's condition, whose message is a number: the last turn of a stop request that a "not now" has ended. */
+export const passedTurnCondition = "bramble.io/PassedTurn";
 
 export const questionAnnotations: readonly string[] = [
   mayStopCommandAnnotation,

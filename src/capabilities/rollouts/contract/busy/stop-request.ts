@@ -2,13 +2,15 @@
  * The leader's request to stop a pod for an update, and the board's answer. The leader deletes the pod only after a yes.
  * That may be old by then, so the leader also writes a *turn*, for which the board asks once more.
  */
+
 import { z } from "zod";
 import type { Pod } from "#api/kinds/pod.ts";
 import { isTerminating } from "#api/kinds/pod-state.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import { isStoppedForValues } from "#api/rules/changed-values.ts";
-import { mayStopCondition, stopRequestAnnotation } from "./annotations.ts";
+import { addTurnToMessage, takeTurnFromMessage } from "#previous-release/contract/passed-turn.ts";
+import { mayStopCondition, passedTurnCondition, stopRequestAnnotation } from "./annotations.ts";
 
 const requestSchema = z.object({
   /** What has changed, or `restart` for `compose restart`. Each has its own controller, which withdraws only its own requests. */
@@ -44,8 +46,13 @@ export function buildMayStopCondition(answer: StopAnswer) {
     type: mayStopCondition,
     status: isRefusal(answer) ? ("False" as const) : ("True" as const),
     reason,
-    message: passedTurn === undefined ? message : `passed turn ${passedTurn}: ${message}`,
+    message: addTurnToMessage(message, passedTurn),
   };
+}
+
+export function buildPassedTurnCondition({ passedTurn }: StopAnswer) {
+  if (passedTurn === undefined) return undefined;
+  return { type: passedTurnCondition, status: "True" as const, message: String(passedTurn) };
 }
 
 /** Undefined unless the pod has a request, and its board has answered. */
@@ -53,7 +60,8 @@ export function readStopAnswer(pod: Pod): StopAnswer | undefined {
   if (pod.metadata.annotations?.[stopRequestAnnotation] === undefined) return undefined;
   const condition = findCondition(pod.status.conditions, mayStopCondition);
   const reason = [...refusals, ...consents].find((known) => known === condition?.reason);
-  const [, turn, message = ""] = /^(?:passed turn (\d+): )?(.*)$/s.exec(condition?.message ?? "") ?? [];
+  const { message, turn: told } = takeTurnFromMessage(condition?.message ?? "");
+  const turn = findCondition(pod.status.conditions, passedTurnCondition)?.message ?? told;
   return reason && { reason, message, passedTurn: turn === undefined ? undefined : Number(turn) };
 }
 

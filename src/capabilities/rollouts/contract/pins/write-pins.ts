@@ -2,7 +2,7 @@
 import { pathOfObject } from "#api/api-path.ts";
 import { mergePatch, readObject } from "#api/requests/plain-objects.ts";
 import { readRevisions } from "#api/requests/read-revisions.ts";
-import { pinnedBoards, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { hasStatus, httpStatus, type SendRequest } from "#api/send-request.ts";
 import { UsageError } from "#lib/errors.ts";
@@ -37,10 +37,8 @@ export async function writePins(
   const query = { fieldManager, ...(isDryRun && { dryRun: "All" }) };
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const written = await mergePatch(send, path, pinsPatch(await readObject(send, path), changes), query);
-      if (pinnedBoards.read(written).state !== "unreadable") return;
-      // Only a voter that knows no pins leaves them without their time.
-      throw new UsageError("pins need release 0.9.0 or newer on every voter: upgrade the voters first");
+      await mergePatch(send, path, pinsPatch(await readObject(send, path), changes), query);
+      return;
     } catch (error) {
       if (attempt === attemptsMax || !hasStatus(error, httpStatus.conflict)) throw error;
     }

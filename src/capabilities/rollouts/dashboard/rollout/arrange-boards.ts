@@ -90,7 +90,11 @@ export function arrangeBoards(
     ({ step }) => step === "pinned",
   );
   const laterNames = stageNames.slice(stageNames.indexOf(begun.at(-1)?.name ?? "") + 1);
-  const later = { ...section(nameLaterStages(laterNames), rest.get(false) ?? []), note: "not begun" };
+  // The heading says why these boards wait.
+  const unstarted = (rest.get(false) ?? []).map((board) =>
+    board.step === "waiting" ? { ...board, why: undefined } : board,
+  );
+  const later = { ...section(nameLaterStages(laterNames), unstarted), note: "not begun" };
   const pinned = section("In no stage", rest.get(true) ?? []);
   return [trouble, ...stages, later, pinned].filter((each) => hasBoards(each) || stages.some((own) => own === each));
 }
@@ -160,6 +164,5 @@ function explain({ why, step, pinnedSince }: BoardProgress, state: State, nowMs:
   }
   if (state === "offline") return "updated when back";
   if (step === "owed") return why ?? "it is offline";
-  // The heading of its section says so.
-  return why === "its stage has not begun" ? undefined : why;
+  return why;
 }

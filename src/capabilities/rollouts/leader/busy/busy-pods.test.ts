@@ -1,10 +1,8 @@
 /** The real controllers, with the test in the place of the boards' answers. */
 
 import { afterEach, describe, expect, it } from "vitest";
-import { ownFeatures } from "#api/declared-features.ts";
 import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { configMapResource } from "#api/kinds/config-map.ts";
-import { nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource, podSchema } from "#api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
 import { findCondition } from "#api/meta/condition.ts";
@@ -16,8 +14,13 @@ import {
   web,
 } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
-import { evenIfBusyAnnotation, mayStopCondition } from "../../contract/busy/annotations.ts";
-import { buildMayStopCondition, readStopAnswer, stopRequest } from "../../contract/busy/stop-request.ts";
+import { evenIfBusyAnnotation, mayStopCondition, passedTurnCondition } from "../../contract/busy/annotations.ts";
+import {
+  buildMayStopCondition,
+  buildPassedTurnCondition,
+  readStopAnswer,
+  stopRequest,
+} from "../../contract/busy/stop-request.ts";
 
 let fleet: RolloutFleet;
 afterEach(() => fleet.small.stop());
@@ -40,7 +43,6 @@ async function start(kind: keyof typeof kinds, more: object = {}, annotations = 
   passedTurns.clear();
   const { client, boards } = fleet.small;
   for (const [name, board] of boards) {
-    await client.mergePatchStatus(nodeResource, { name }, { status: { declaredFeatures: ownFeatures } });
     board.keeps = (object) => {
       const pod = podSchema.parse(object);
       const { turn, passesTurn } = stopRequest.read(pod).value ?? {};
@@ -75,8 +77,11 @@ async function answer(pod: Pod): Promise<void> {
   const isAsked = stopRequest.read(pod).value !== undefined;
   const hasCondition = findCondition(pod.status.conditions, mayStopCondition) !== undefined;
   if (isAsked ? known?.reason === reason && known.passedTurn === passedTurn : !hasCondition) return;
-  const others = pod.status.conditions?.filter(({ type }) => type !== mayStopCondition) ?? [];
-  const conditions = isAsked ? [...others, buildMayStopCondition({ reason, message: "a sale", passedTurn })] : others;
+  const others =
+    pod.status.conditions?.filter(({ type }) => type !== mayStopCondition && type !== passedTurnCondition) ?? [];
+  const given = { reason, message: "a sale", passedTurn } as const;
+  const answers = [buildMayStopCondition(given), buildPassedTurnCondition(given) ?? []].flat();
+  const conditions = isAsked ? [...others, ...answers] : others;
   await fleet.small.client.mergePatchStatus(podResource, pod.metadata, { status: { conditions } });
 }
 
@@ -293,19 +298,6 @@ it.each([
   busy.clear();
   await settle();
   expect(await listOld()).toEqual([]);
-});
-
-it("a board of an earlier release is not waited for, and an event says so", async () => {
-  await start("DaemonSet");
-  await fleet.small.client.mergePatchStatus(
-    nodeResource,
-    { name: "b2" },
-    { status: { declaredFeatures: ["Upgrades"] } },
-  );
-  busy.add("b2");
-  await update("v2");
-  expect(await listBoards("v1")).toEqual([]);
-  expect(await fleet.events("StoppedUnasked")).toEqual([expect.stringContaining("The pod on b2 is stopped without")]);
 });
 
 it("the API refuses a mistake, and an annotation outside the template", async () => {

@@ -1,16 +1,13 @@
 /** Has the boards ask their containers before an update stops them (`docs/design/rollouts.md`). */
-import { declaresFeature } from "#api/declared-features.ts";
 import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { isPodFinished } from "#api/kinds/pod-state.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { EventRecorder } from "#client/event-recorder.ts";
 import type { Informer } from "#client/informer.ts";
-import { LastingEvents } from "#controllers/lasting-events.ts";
 import { PodWriter } from "#controllers/pod-writer.ts";
 import type { PlannedStops, StopChecks, UpdatedWorkload } from "#controllers/stop-checks.ts";
 import type { SuccessorWaits } from "#controllers/successors.ts";
-import { formatBoardNames } from "#lib/board-names.ts";
 import { evenIfBusyAnnotation, hasStopQuestion, stopRequestAnnotation } from "../../contract/busy/annotations.ts";
 import { type StopRequest, stopRequest } from "../../contract/busy/stop-request.ts";
 import { planStops } from "./plan.ts";
@@ -33,14 +30,11 @@ export class BusyPods implements StopChecks {
   readonly isUndone: IsUndone;
   readonly #nodes: Informer<Node>;
   readonly #writer: PodWriter;
-  readonly #events: LastingEvents;
 
   constructor(context: ControllerContext, isUndone: IsUndone) {
-    const recorder = new EventRecorder(context, "rollout-controller");
     this.isUndone = isUndone;
     this.#nodes = context.informers.for(nodeResource);
-    this.#writer = new PodWriter(context, recorder);
-    this.#events = new LastingEvents(recorder);
+    this.#writer = new PodWriter(context, new EventRecorder(context, "rollout-controller"));
   }
 
   async ask(workload: UpdatedWorkload, stops: Stops, signal: AbortSignal): Promise<SuccessorWaits> {
@@ -70,16 +64,13 @@ export class BusyPods implements StopChecks {
       annotations: { [stopRequestAnnotation]: request === undefined ? null : stopRequest.text(request) },
     }));
     await this.#writer.annotate(changes, signal);
-    this.#reportOlderBoards(workload, pods.filter(isDue));
     return waits;
   }
 
   /** Whether the pod has a question that its board can ask, and that nobody has overridden. */
   hasSay({ metadata: { generation } }: UpdatedWorkload, pod: Pod): boolean {
-    const node = this.#boardOf(pod);
     const isOverridden = pod.metadata.annotations?.[evenIfBusyAnnotation] === `${generation}`;
-    const canAsk = node !== undefined && declaresFeature(node, "StopQuestions");
-    return hasStopQuestion(pod) && canAsk && !isOverridden && !isPodFinished(pod);
+    return hasStopQuestion(pod) && this.#boardOf(pod) !== undefined && !isOverridden && !isPodFinished(pod);
   }
 
   rankForDeletion(pod: Pod): number {
@@ -89,15 +80,5 @@ export class BusyPods implements StopChecks {
 
   #boardOf({ spec }: Pod): Node | undefined {
     return this.#nodes.cache.get(spec.nodeName ?? "");
-  }
-
-  #reportOlderBoards(workload: UpdatedWorkload, due: readonly Pod[]): void {
-    const older = due
-      .flatMap((pod) => this.#boardOf(pod) ?? [])
-      .filter((node) => !declaresFeature(node, "StopQuestions"));
-    if (older.length === 0) return;
-    const names = formatBoardNames(older.map(({ metadata }) => metadata.name));
-    const message = `The pod on ${names} is stopped without being asked, because that board's release cannot ask: run bramble upgrade`;
-    this.#events.report(workload, { type: "Warning", reason: "StoppedUnasked" }, message);
   }
 }

@@ -14,7 +14,7 @@ let fleet: RolloutFleet;
 beforeEach(async () => {
   fleet = await RolloutFleet.start("DaemonSet");
   const patch = { metadata: { annotations: { [timeZoneAnnotation]: "UTC" } } };
-  // b4 has an earlier release, and is not asked.
+  // b4 has not reported its time zone, and is not asked.
   for (const name of ["b1", "b2", "b3"]) await fleet.small.client.mergePatch(nodeResource, { name }, patch);
 });
 afterEach(() => fleet.small.stop());

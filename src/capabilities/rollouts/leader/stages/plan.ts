@@ -81,7 +81,11 @@ function planVersionUnderTest(snapshot: RolloutSnapshot): RolloutPlan {
   if (!terms.goesBack) for (const { failure } of found) failure.returnsTo = undefined;
   const [first = own[0]] = own.filter(({ member }) => walk.failed.has(member));
   const message = first && describeFailure(first, own.length - 1);
-  return { status: { ...base, phase: "Stopped", message, needsAttention: true }, found, recheckMs: undefined };
+  const stopped = {
+    ...base,
+    failures: failures.toSorted((one, other) => Number(other === first) - Number(one === first)),
+  };
+  return { status: { ...stopped, phase: "Stopped", message, needsAttention: true }, found, recheckMs: undefined };
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Rollouts in a fleet that is not all well, with a real API server and simulated boards. */
+
 import { afterEach, describe, expect, it } from "vitest";
 import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
 import { configMapResource } from "#api/kinds/config-map.ts";
@@ -6,9 +7,10 @@ import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
 import { podResource, podSchema } from "#api/kinds/pod.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { formatTime } from "#api/meta/time.ts";
+import { linkReturnedWords } from "#previous-release/contract/broken-link.ts";
 import { imageOf, RolloutFleet, web } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { boardSteps } from "../../contract/board-steps.ts";
-import { linkReturnedWords, wentBackReason } from "../../contract/trial.ts";
+import { brokeLinkCondition, wentBackReason } from "../../contract/trial.ts";
 
 let fleet: RolloutFleet;
 afterEach(() => fleet.small.stop());
@@ -181,9 +183,10 @@ describe("a board that did not work before", () => {
   });
 
   it.each([
-    ["container main crashed 3 times", "Complete"],
-    [`the board lost its link after the pod began, and ${linkReturnedWords}`, "Undone"],
-  ])("that goes back by itself because %s leaves the version %s", async (message, phase) => {
+    ["container main crashed 3 times", "Complete", []],
+    ["it lost its link", "Undone", [{ type: brokeLinkCondition, status: "True" as const }]],
+    [`the board lost its link after the pod began, and ${linkReturnedWords}`, "Undone", []],
+  ])("that goes back by itself because %s leaves the version %s", async (message, phase, conditions) => {
     await start(policy, {}, () => breakBoard("b4"));
     const board = fleet.small.boards.get("b4");
     const crashing = board?.statusOf;
@@ -192,7 +195,7 @@ describe("a board that did not work before", () => {
       board.statusOf = (pod) => {
         if (hasGoneBack || imageOf(podSchema.parse(pod)) !== "v2") return crashing?.(pod);
         hasGoneBack = true;
-        return { phase: "Failed", reason: wentBackReason, message };
+        return { phase: "Failed", reason: wentBackReason, message, conditions };
       };
     await fleet.setImage("v2");
     await fleet.is(phase);

@@ -29,11 +29,11 @@ export function convertToPod(file: string) {
 }
 
 export function converted(given: string | TestFiles, options: ConvertOptions = {}) {
-  const { objects, notes, changes, selector } = convertProject(loaded(given), options);
+  const { objects, notes, selector } = convertProject(loaded(given), options);
   const all = objects.map(({ object }) => JSON.parse(JSON.stringify(object)));
   const find = (kind: string, name: string) => all.find((each) => each.kind === kind && each.metadata.name === name);
   const template = (app: string) =>
     all.find((each) => each.spec?.template?.metadata.labels["app.kubernetes.io/name"] === app).spec.template;
   const names = all.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
-  return { all, names, find, template, selector, notes: notes.map(formatNote), changes: changes.map(formatNote) };
+  return { all, names, find, template, selector, notes: notes.map(formatNote) };
 }

@@ -1,17 +1,17 @@
-/** Fills in the form from the objects that the earlier form has made, as they are now. */
+/** Fills in the form from the objects that the form of release 0.7.0 has made, as they are now. */
 import { z } from "zod";
 import { textOfBase64 } from "#api/meta/base64.ts";
-import { buildEarlierFormLabels } from "#api/rules/applications/earlier-form.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { unescapeDollars } from "#api/rules/template-containers.ts";
 import { toKubernetesName } from "#capabilities/compose/contract/convert/conversion.ts";
+import { findPodSpec, readBoardChoice } from "#capabilities/deploy/contract/change-placement.ts";
+import { asKeys, toLiteral } from "#capabilities/deploy/contract/compose-data.ts";
+import type { ImageForm, VariableRow } from "#capabilities/deploy/contract/image-form.ts";
+import { readService, toGibibytes } from "#capabilities/deploy/contract/read-service.ts";
 import { devicePrefix } from "#capabilities/devices/contract/device-names.ts";
 import { variantBaseName } from "#capabilities/rollouts/contract/values/variant.ts";
 import { sameJson } from "#lib/same-json.ts";
-import { findPodSpec, readBoardChoice } from "./change-placement.ts";
-import { asKeys, toLiteral } from "./compose-data.ts";
-import type { ImageForm, VariableRow } from "./image-form.ts";
-import { readService, toGibibytes } from "./read-service.ts";
+import { buildFormLabels } from "../contract/form-labels.ts";
 
 const texts = z.record(z.string(), z.string());
 const reference = z.strictObject({ name: z.string() });
@@ -63,7 +63,7 @@ const serviceSchema = z.object({
 const claimSchema = z.object({ resources: z.object({ requests: z.object({ storage: z.string() }) }) });
 
 /** `others` are the namespace's Services, ConfigMaps, Secrets and claims. Returns the reason if the form cannot show it. */
-export function readEarlierApplication(workload: PlainObject, others: readonly PlainObject[]): ImageForm | string {
+export function readForm(workload: PlainObject, others: readonly PlainObject[]): ImageForm | string {
   const { name = "", namespace = "" } = workload.metadata;
   const kind = workload.kind === "DaemonSet" ? "DaemonSet" : "Deployment";
   const find = (wanted: string, called = name) =>
@@ -79,7 +79,7 @@ export function readEarlierApplication(workload: PlainObject, others: readonly P
   const pod = spec.template.spec;
   const [container] = pod.containers;
   if (!pod.hostNetwork && container.ports.some(({ hostPort }) => hostPort !== undefined)) return "it has a host port";
-  if (!sameJson(spec.template.metadata.labels, buildEarlierFormLabels(name))) return "its pods have further labels";
+  if (!sameJson(spec.template.metadata.labels, buildFormLabels(name))) return "its pods have further labels";
   if (kind === "Deployment" && service.data?.externalTrafficPolicy === "Local")
     return "its Service has the externalTrafficPolicy Local";
   const variables = readVariables(container, name, find);
