@@ -9,7 +9,7 @@ export const localProvisioner = "bramble.io/local";
 /** On claims: the board that gets the volume, as Kubernetes' scheduler writes it. */
 export const selectedNodeAnnotation = "volume.kubernetes.io/selected-node";
 
-/** On claims: why no pod may use the volume at the moment, such as `moving to b2`. */
+/** On claims: why no pod may use the volume at the moment, as a text for people. */
 export const holdAnnotation = "bramble.io/copying";
 
 /**

@@ -5,6 +5,7 @@ import { boardJobStates } from "./steps/board-job-states.ts";
 import { composeExternal } from "./steps/compose-external.ts";
 import { defaultTolerations } from "./steps/default-tolerations.ts";
 import { formApplications } from "./steps/form-applications.ts";
+import { holdPurposes } from "./steps/hold-purposes.ts";
 import { mainRolloutFailure } from "./steps/main-rollout-failure.ts";
 import { timeZoneNames } from "./steps/time-zone-names.ts";
 import { unusedWebhook } from "./steps/unused-webhook.ts";
@@ -22,4 +23,5 @@ export const steps: readonly MigrationStep[] = [
   boardJobStates,
   mainRolloutFailure,
   formApplications,
+  holdPurposes,
 ];

@@ -5,7 +5,7 @@ import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { StorageClass } from "#api/kinds/storage/storage-class.ts";
 import { demandOfAll, nodeAllocatable } from "#api/rules/scheduling/resource-demand.ts";
-import { readRestoreRequest } from "#capabilities/backups/contract/restoring.ts";
+import { readRestoreRequest, restoreAnnotations } from "#capabilities/backups/contract/restoring.ts";
 import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "#test/support/client/objects.ts";
 import { resolvePodClaims } from "./claims.ts";
 import { planPlacement } from "./plan.ts";
@@ -295,7 +295,7 @@ describe("claimsOf", () => {
     {
       story: "a claim without a volume that waits for a backup",
       claim: makeClaim("data", {
-        metadata: { annotations: { "bramble.io/copying": "restoring from backup nightly/3f9a01c2" } },
+        metadata: { annotations: restoreAnnotations({ schedule: "nightly", backup: "3f9a01c2" }) },
         spec: { storageClassName: "local" },
       }),
       classes: [makeStorageClass("local")],

@@ -1,13 +1,14 @@
-/** The text of a claim's hold is a message. Only the adapter for released peers words it, or decides by it. */
+/** The text of a claim's hold is a message. One file words it, and only the migration of stored holds decides by it. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
 const root = join(import.meta.dirname, "../..");
-const adapter = "src/capabilities/volumes/contract/operations/released-holds.ts";
+const holds = "src/capabilities/volumes/contract/claim-holds.ts";
+const migration = "src/migrations/steps/hold-purposes.ts";
 
-/** The annotation's value, a variable named `hold`, a hold's `text`, or a sentence from the adapter. */
-const text = String.raw`(?:\[holdAnnotation\]|\bhold\b|\w*[hH]old\w*(?:\([^()]*\))?\??\.text\b|\bsearchHold\b|\bformat(?:Move|Restore|Preparing|Operation|Command|Own)Reason\((?:[^()]|\([^()]*\))*\))`;
+/** The annotation's value, a variable named `hold`, a hold's `text`, or the text of one of `holdReasons`. */
+const text = String.raw`(?:\[holdAnnotation\]|\bhold\b|\w*[hH]old\w*(?:\([^()]*\))?\??\.text\b|\bholdReasons\.\w+(?:\([^()]*\))?\.text\b)`;
 const comparisons = [
   new RegExp(String.raw`${text}\s*[!=]==\s*(?!undefined\b)\S`),
   new RegExp(String.raw`[!=]==\s*(?:[\w?]+\.)*${text}(?![?.\w])`),
@@ -24,9 +25,9 @@ function isViolation(line: string): boolean {
 }
 
 it.each([
-  "if (claim.metadata.annotations?.[holdAnnotation] !== searchHold) return;",
-  "return moveTo === to && hold === formatMoveReason(to);",
-  "return formatRestoreReason(order) === text;",
+  "if (claim.metadata.annotations?.[holdAnnotation] !== holdReasons.search.text) return;",
+  "return moveTo === to && hold === holdReasons.move(to).text;",
+  "return holdReasons.restoreBackup(order).text === text;",
   "if (hold !== undefined && !hold.startsWith(savingReason)) return;",
   "const match = pattern.exec(readHold(claim)?.text);",
   "return wanted === facts.hold;",
@@ -36,17 +37,17 @@ it.each([
   expect(isViolation(line)).toBe(true);
 });
 
-it("no code outside the adapter for released peers words or compares the text of bramble.io/copying", () => {
+it("no other code words or compares the text of bramble.io/copying", () => {
   const found = globSync("src/**/*.{ts,tsx}", { cwd: root })
-    .filter((path) => path !== adapter && !path.endsWith(".test.ts"))
+    .filter((path) => path !== holds && path !== migration && !path.endsWith(".test.ts"))
     .flatMap((path) => {
       const source = readFileSync(join(root, path), "utf8");
       const isConcerned =
         /^src\/capabilities\/(volumes|backups)\//.test(path) ||
-        /holdAnnotation|released-holds|bramble\.io\/copying/.test(source);
+        /holdAnnotation|claim-holds|bramble\.io\/copying/.test(source);
       return isConcerned
         ? source.split("\n").flatMap((line) => (isViolation(line) ? `${path}: ${line.trim()}` : []))
         : [];
     });
-  expect(found, `ask ${adapter} for the hold's purpose or owner`).toEqual([]);
+  expect(found, `ask ${holds} for the hold's purpose or owner`).toEqual([]);
 });

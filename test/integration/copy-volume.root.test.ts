@@ -16,7 +16,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ownFeatures } from "#api/declared-features.ts";
 import { SimulatedRuntime } from "#capabilities/demo/board/simulated-runtime.ts";
 import { archiveServers } from "#capabilities/volumes/board/archives/serve-archive.ts";
 import { checkVolumeFile, transferArchive } from "#capabilities/volumes/linux/copy-volume.ts";
@@ -112,13 +111,11 @@ beforeEach(async () => {
   };
   writeFileSync(at("kubeconfig"), JSON.stringify(config));
 
-  // These boards serve only archives, as those of an earlier release.
-  const declaredFeatures = ownFeatures.filter((feature) => feature !== "VerifiedCopies");
   for (const name of ["b1", "b2"]) {
     const node = { metadata: { name } };
     await send("POST", "/api/v1/nodes", node);
     const conditions = [{ type: "Ready", status: "True" }];
-    await send("PUT", `/api/v1/nodes/${name}/status`, { ...node, status: { conditions, declaredFeatures } });
+    await send("PUT", `/api/v1/nodes/${name}/status`, { ...node, status: { conditions } });
     mkdirSync(at(`${name}/volumes`), { recursive: true });
   }
   const storage = { storage: "1Gi" };
@@ -228,7 +225,7 @@ describe("a volume", () => {
       out: "The volume of data has moved from b1 to b2.\n",
       err: "pod/web stopped\n",
     });
-    expect(marked).toEqual({ "bramble.io/copying": "moving to b2" });
+    expect(marked).toMatchObject({ "bramble.io/copying": "moving to b2" });
     expect(await annotations()).toBeUndefined();
     expect(listing(at(`b2/volumes/${volume}`))).toBe(before);
     expect(
@@ -248,12 +245,9 @@ describe("a volume", () => {
   it("stays where it is if anything goes wrong", async () => {
     expect((await bramble(["move", "data", "--to", "b9"])).err).toMatch(/"b9" not found/);
     renameSync(at(`b1/volumes/${volume}`), at("aside"));
-    const { code, err } = await bramble(["move", "data", "--to", "b2"]);
+    const { code, err } = await bramble(["move", "data", "--to", "b2", "--archive"]);
     expect(code).toBe(1);
-    expect(err.trimEnd().split("\n")).toEqual([
-      "b2 has an earlier release, which cannot verify a copy: the pods stop for the whole copy",
-      'bramble: this board has no data of persistentvolume "pvc-1"',
-    ]);
+    expect(err.trimEnd().split("\n")).toEqual(['bramble: this board has no data of persistentvolume "pvc-1"']);
     expect(await annotations()).toBeUndefined();
     expect((await https.fleet.send("GET", `${pvs}/${volume}`)).body.metadata.labels).toEqual({
       "bramble.io/board": "b1",

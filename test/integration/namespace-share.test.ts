@@ -290,7 +290,7 @@ describe("the share", () => {
       expect((await askShare("PATCH", path, patch)).status).toBe(405);
   });
 
-  it("takes the order for a move from a user who may delete the pods, and none through a voter", async () => {
+  it("takes the order for a move that stops pods only for a user who may delete them, and none through a voter", async () => {
     const path = "/api/v1/persistentvolumes/team";
     const order = (more: object = {}) => ({ spec: { move: { id: "1", to: "b2", archive: "IfNeeded", ...more } } });
     const rules = [
@@ -299,11 +299,19 @@ describe("the share", () => {
     ];
     await create("/apis/rbac.authorization.k8s.io/v1/clusterroles", { metadata: { name: "starter" }, rules });
     await bind("starter", "starter");
-    expect((await askShare("PATCH", path, order(), "starter")).body.message).toContain("the right to delete pods");
+    expect((await askShare("PATCH", path, order({ paused: false }), "starter")).body.spec.move.paused).toBe(true);
     expect((await askShare("PATCH", "/api/v1/persistentvolumes/shop", order())).status).toBe(403);
     expect((await askShare("PATCH", path, order({ archive: "Always" }))).status).toBe(405);
-    const { body } = await askShare("PATCH", path, order({ drain: "b1" }));
-    expect(body.spec.move).toEqual({ by: "ann", id: "1", to: "b2", archive: "Never", force: false, paused: false });
+    const { body } = await askShare("PATCH", path, order({ drain: "b1", only: true }));
+    expect(body.spec.move).toEqual({
+      by: "ann",
+      id: "1",
+      to: "b2",
+      archive: "Never",
+      force: false,
+      paused: false,
+      only: true,
+    });
     expect((await askShare("PATCH", path, { spec: { move: null } })).body.spec.move).toBeUndefined();
   });
 

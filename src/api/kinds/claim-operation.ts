@@ -57,6 +57,7 @@ export const operationOrderSchema = define(
   },
   {
     claims: "Sorted by name, beginning with this claim.",
+    keepsPods: "Stops no pod. A directory is used beside the pods; anything else fails if the claims have pods.",
     attempt: "A higher number repeats what has failed.",
     undo: "Calls the operation off, and gives the claims their former data.",
   },

@@ -21,8 +21,8 @@ export const moveOrderSchema = define(
     id: "Any text that tells this order from the one before. The status repeats it.",
     to: "The board that gets the volume.",
     force: "Also stops pods that no controller starts again, and pods of offline boards.",
-    archive: "Whether the data may pass through a voter, with the pods stopped for the whole copy.",
-    paused: "Waits after the copy, and stops no pod yet.",
+    archive: "With Always, the data passes through a voter, and the pods stop for the whole copy.",
+    paused: "Stops no pod. The move of a drain waits after the copy; another fails if the claims have pods.",
     only: "Takes along only the volumes that the same pods use.",
     drain: "The board whose drain has given this order.",
     by: "The user who has given this order.",
@@ -66,11 +66,15 @@ export const moveStatusSchema = define(
     message: "What the move is doing or waiting for, or why it has failed.",
     namespace: "The namespace of the claims and pods.",
     volumes: "The volumes that move together. The first one has the order.",
-    note: "Why the data passes through a voter, or how much of it has.",
+    note: "How much of the data has passed through a voter.",
   },
 );
 export type MoveStatus = z.infer<typeof moveStatusSchema>;
 
 export function isMoveUnderWay(status: MoveStatus | undefined): boolean {
   return status !== undefined && status.phase !== "Moved" && status.phase !== "Failed";
+}
+
+export function isStatusOf(order: MoveOrder, status: MoveStatus | undefined): boolean {
+  return order.id === status?.id && order.to === status.to;
 }

@@ -9,7 +9,7 @@ beforeEach(() => void fleet.board.opened.splice(0));
 
 const image = "/bramble/v1/images/b1";
 const release = `${image}?for=upgrade`;
-const volume = "/bramble/v1/volumes/data?remove=b1";
+const volume = "/bramble/v1/volumes/data?to=b1";
 const ssh = "/bramble/v1/ssh/b1?action=open&id=0123456789abcdef";
 const tunnel = "/bramble/v1/tunnel/b1?action=open&id=0123456789abcdef&host=192.0.2.50&port=80";
 const onNodes = (verb: string, resource: string) => ({ apiGroups: [""], resources: [resource], verbs: [verb] });

@@ -21,6 +21,7 @@ import { sourcesApiPlugin } from "#capabilities/sources/leader/api-plugin.ts";
 import { updatesApiPlugin } from "#capabilities/updates/leader/api-plugin.ts";
 import { upgradesApiPlugin } from "#capabilities/upgrades/leader/api-plugin.ts";
 import { volumesApiPlugin } from "#capabilities/volumes/leader/api-plugin.ts";
+import { holdSentencesApiPlugin } from "#previous-release/hold-sentences.ts";
 import { waitingFeaturesPlugin } from "#previous-release/waiting-features.ts";
 
 export const apiPlugins: readonly ApiPlugin[] = [
@@ -36,6 +37,7 @@ export const apiPlugins: readonly ApiPlugin[] = [
   updatesApiPlugin,
   upgradesApiPlugin,
   backupsApiPlugin,
+  holdSentencesApiPlugin,
   volumesApiPlugin,
   composeApiPlugin,
   standbysApiPlugin,

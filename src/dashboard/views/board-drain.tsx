@@ -80,7 +80,7 @@ function Choices({ node, pods, onClose, onOrdered }: QuestionProps & { readonly 
     try {
       const { nextId: id } = await readDrain(send, node);
       const scope = movesVolumes.value ? "All" : "Pods";
-      await orderDrain(send, node, { ...chosen.value, id, scope, archive: "IfNeeded" });
+      await orderDrain(send, node, { ...chosen.value, id, scope });
       onOrdered(id);
     } catch (error) {
       refusal.value = errorMessage(error);

@@ -1,6 +1,8 @@
 /** The data of the pages about backups and about the safety of data. */
+
 import type { Page } from "playwright-core";
 import { type BackupList, backupListPath } from "#capabilities/backups/contract/backup-catalogue.ts";
+import { holdEntries, holdReasons } from "#capabilities/volumes/contract/claim-holds.ts";
 import { sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import type { FixtureFleet } from "../fixture-fleet.ts";
 
@@ -36,7 +38,7 @@ export async function fillBackups(fixture: FixtureFleet): Promise<void> {
   const ready = { status: { conditions: [{ type: "Ready", status: "True" }] } };
   await fleet.send("PATCH", `/api/v1/nodes/${board}/status`, ready, "application/merge-patch+json");
   for (const name of claimNames) await addClaim(fixture, name);
-  const waiting = { "bramble.io/copying": "preparing a restore from backup nightly/77b0e4d9" };
+  const waiting = holdEntries(holdReasons.prepareBackup({ schedule: "nightly", backup: "77b0e4d9" }));
   await addClaim(fixture, "wiki", waiting);
   const labels = { app: "till" };
   await fixture.create("/apis/apps/v1/namespaces/shop/deployments", {

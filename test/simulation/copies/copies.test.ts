@@ -1,8 +1,8 @@
 /** Power cuts, partitions, dead cards, moves and promotions at random: one writer, and no data deleted. */
 
 import { expect, it } from "vitest";
+import { holdReasons } from "#capabilities/volumes/contract/claim-holds.ts";
 import { type CopyPlan, oldDataName } from "#capabilities/volumes/contract/copy-plan.ts";
-import { formatMoveReason } from "#capabilities/volumes/contract/operations/released-holds.ts";
 import { type Random, seededRandom } from "#lib/random.ts";
 import { repetitions } from "#test/support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
@@ -69,7 +69,7 @@ async function strike(fleet: CopyFleet, random: Random): Promise<void> {
   ];
   if (random.below(25) === 0) faults[random.below(faults.length)]?.();
   // The command of a move, which may be interrupted at any time.
-  if (moveTo !== undefined && random.below(8) === 0) fleet.asked.hold = formatMoveReason(moveTo);
+  if (moveTo !== undefined && random.below(8) === 0) fleet.asked.hold = holdReasons.move(moveTo);
   if (random.below(60) === 0) fleet.asked.moveTo = undefined;
   if (hold !== undefined && random.below(moveTo === undefined ? 3 : 60) === 0) fleet.asked.hold = undefined;
   if (any.isCutOff && random.below(20) === 0) Object.assign(any, { isCutOff: false }).dropLinks();

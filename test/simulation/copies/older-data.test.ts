@@ -1,5 +1,7 @@
 /** A source whose data or plan goes back in time, with the boards' real code. The pod starts whatever its data is. */
+
 import { expect, it } from "vitest";
+import { holdReasons } from "#capabilities/volumes/contract/claim-holds.ts";
 import { seededRandom } from "#lib/random.ts";
 import { CopyFleet } from "./copy-fleet.ts";
 import { directory, type SimulatedBoard } from "./simulated-board.ts";
@@ -44,7 +46,7 @@ it("copies go on under the plan of a restored fleet, after the volume has moved 
   const { fleet, run, source } = await startFleet();
   const saved = fleet.plan;
   for (const to of ["c", "a"]) {
-    fleet.asked = { moveTo: to, hold: `moving to ${to}` };
+    fleet.asked = { moveTo: to, hold: holdReasons.move(to) };
     await run(60);
     fleet.asked = {};
     await run(40);

@@ -1,7 +1,7 @@
 /** The claims of one pod through power cuts, partitions, moves and promotions: one moment, and one board. */
 
 import { expect, it } from "vitest";
-import { formatMoveReason } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { holdReasons } from "#capabilities/volumes/contract/claim-holds.ts";
 import { type Random, seededRandom } from "#lib/random.ts";
 import { repetitions } from "#test/support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
@@ -60,7 +60,7 @@ async function strike(fleet: PodFleet, random: Random): Promise<void> {
   if (random.below(20) === 0) faults[random.below(faults.length)]?.();
   // The command of a move treats one claim after the other, and may be interrupted at any time.
   const { asked } = claim;
-  if (asked.moveTo !== undefined && random.below(4) === 0) asked.hold = formatMoveReason(asked.moveTo);
+  if (asked.moveTo !== undefined && random.below(4) === 0) asked.hold = holdReasons.move(asked.moveTo);
   if (random.below(100) === 0) asked.moveTo = undefined;
   if (asked.moveTo === undefined && random.below(3) === 0) asked.hold = undefined;
   if (any.isCutOff && random.below(20) === 0) Object.assign(any, { isCutOff: false }).dropLinks();

@@ -1,7 +1,7 @@
 /** Claims that come along with a standby, through cuts, splits, power cuts, moves and promotions. */
 
 import { expect, it } from "vitest";
-import { formatMoveReason } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { holdReasons } from "#capabilities/volumes/contract/claim-holds.ts";
 import { type Random, seededRandom } from "#lib/random.ts";
 import { repetitions } from "#test/support/repetitions.ts";
 import { Sightings } from "../sometimes.ts";
@@ -157,7 +157,10 @@ it("damage that the last check finds in one copy keeps both from being promoted"
 });
 
 it.each<[string, (site: CarelessSite) => unknown]>([
-  ["ClaimBusy", ({ volumes }) => volumes.claims.map(({ asked }) => Object.assign(asked, { hold: "restoring" }))],
+  [
+    "ClaimBusy",
+    ({ volumes }) => volumes.claims.map(({ asked }) => Object.assign(asked, { hold: { text: "restoring" } })),
+  ],
   ["CopyFailing", ({ volumes }) => Object.assign(volumes.board("b"), { disk: "missing" })],
   ["OldDataInPlace", ({ volumes }) => volumes.board("b").directories.set("/volumes/db", { writes: [-1], time: 0 })],
 ])("a standby with the problem %s promotes nothing", async (reason, causeProblem) => {
@@ -194,7 +197,7 @@ it("a move that was asked for while the site was away takes the standby's data",
   await site.heal();
   await run(site, 40);
   expect(site.volumes.sources).toEqual(["b", "b"]);
-  for (const { asked } of site.volumes.claims) asked.hold = formatMoveReason("home");
+  for (const { asked } of site.volumes.claims) asked.hold = holdReasons.move("home");
   site.order = undefined;
   await run(site, 60);
   for (const claim of site.volumes.claims) claim.asked = {};

@@ -119,7 +119,7 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
     story: /policy Retain.*bramble leave --yes\. .* lost: no command/s,
     substitutions: [
       {
-        file: "src/capabilities/volumes/contract/moves/board-volumes.ts",
+        file: "src/api/rules/volumes/reclaiming.ts",
         from: 'spec.persistentVolumeReclaimPolicy === "Retain" || spec.claimRef?.uid === undefined',
         to: "false",
       },
@@ -191,29 +191,29 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
       },
     ],
   },
-  // Each command holds a claim by itself and without looking, and releases whatever hold it finds at its end.
+  // Each operation holds a claim without looking, and no command notices that another has released it.
   "hold-without-owner": {
     firstSeed: 142,
     story: /Two people type at once.*was read while the application wrote/s,
     substitutions: [
       {
-        file: "src/capabilities/volumes/contract/operations/run-operation.ts",
-        from: "await giveOrder(session, first, { ...order, id })",
-        to: "false",
-      },
-      {
-        file: "src/capabilities/volumes/contract/operations/claim-holds.ts",
+        file: "src/capabilities/volumes/contract/claim-holds.ts",
         from: "if (hold === undefined) return undefined;\n  const { name, namespace }",
         to: "return undefined;\n  const { name, namespace }",
       },
       {
-        file: "src/capabilities/volumes/contract/operations/operation-facts.ts",
-        from: "return isHeldBy(readHold(claim), order.id, needsOwner ? [] : texts);",
-        to: 'return progress.state !== "Free" && (readHold(claim) !== undefined || operation.status.phase === "Acting");',
+        file: "src/capabilities/volumes/contract/claim-holds.ts",
+        from: "if (present === undefined) return undefined;",
+        to: "return undefined;",
       },
       {
-        file: "src/capabilities/volumes/contract/operations/plan-operation.ts",
-        from: "if (hold === undefined) return { name, state };",
+        file: "src/capabilities/volumes/contract/run-operation.ts",
+        from: "work(signal, confirm)",
+        to: "work(signal, async () => {})",
+      },
+      {
+        file: "src/capabilities/volumes/leader/orders/plan-operation.ts",
+        from: "if (earlier === undefined) return { name, state };",
         to: "return { name, state };",
       },
     ],

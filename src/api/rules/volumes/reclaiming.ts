@@ -23,3 +23,8 @@ export function boardsToReclaim(volume: PersistentVolume): readonly string[] {
   const isDue = volume.status.phase === "Released" && volume.metadata.deletionTimestamp === undefined;
   return isDue && reclaimActionOf(volume) !== undefined ? (boardsWithData(volume) ?? []) : [];
 }
+
+/** Whether the data of a volume that serves no claim is kept, and not on its way to the trash. */
+export function staysWithoutClaim({ spec }: PersistentVolume): boolean {
+  return spec.persistentVolumeReclaimPolicy === "Retain" || spec.claimRef?.uid === undefined;
+}

@@ -1,14 +1,15 @@
-/** `bramble backup restore claim` for the two claims of one pod, with a real API server. The test plays a leader of 0.8.0. */
+/** `bramble backup restore claim` for the two claims of one pod, with a real API server. Its leader carries out operations, and the test restores. */
 
-import { beforeEach, describe, expect, it } from "vitest";
-import { ownFeatures } from "#api/declared-features.ts";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { ownBoardLabel } from "#api/rules/volumes/per-board-claims.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
+import { buildHoldPatch, holdReasons } from "#capabilities/volumes/contract/claim-holds.ts";
 import { copyPlanOrder, createInitialPlan } from "#capabilities/volumes/contract/copy-plan.ts";
 import { beginLineage, formatPosition } from "#capabilities/volumes/contract/position.ts";
 import { successBody } from "#client/reply.ts";
 import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { leadOrders, passTime } from "#test/support/capabilities/volumes/leader/moving-fleet.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { type BackupList, backupListPath, backupObjectsPath } from "../contract/backup-catalogue.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
@@ -18,8 +19,10 @@ import { planRestore } from "../dashboard/plan-restore.ts";
 
 const claimsPath = "/api/v1/namespaces/default/persistentvolumeclaims";
 const names = ["db", "files"];
+const unansweredBackup = "00000009";
 let api: TestApi;
 let list: BackupList;
+let term: AbortController;
 
 const authority = "0f".repeat(8);
 const backupOf = (id: string, claims: readonly string[]) => ({
@@ -42,34 +45,54 @@ async function send(method: "POST" | "PATCH", path: string, body: object): Promi
 const copying = async (name: string): Promise<string | undefined> =>
   (await api.get(`${claimsPath}/${name}`)).body.metadata?.annotations?.["bramble.io/copying"];
 
-/** The restores of `failing` fail. Returns also what each claim has asked for. */
-const restore = (flags: string, failing: readonly string[] = [], refusedMethod?: string) =>
-  run(`backup restore claim db --force ${flags}`, failing, refusedMethod);
+const pass = (delayMs: number) => passTime(api, delayMs);
 
-async function run(line: string, failing: readonly string[] = [], refusedMethod?: string) {
+/** An admission policy keeps the leader from deleting any pod. */
+async function forbidStoppingPods(): Promise<void> {
+  const group = "/apis/admissionregistration.k8s.io/v1";
+  const resourceRules = [{ apiGroups: [""], apiVersions: ["v1"], operations: ["DELETE"], resources: ["pods"] }];
+  const metadata = { name: "keep" };
+  const spec = { matchConstraints: { resourceRules }, validations: [{ expression: "false" }] };
+  await send("POST", `${group}/validatingadmissionpolicies`, { metadata, spec });
+  const binding = { policyName: "keep", validationActions: ["Deny"] };
+  await send("POST", `${group}/validatingadmissionpolicybindings`, { metadata, spec: binding });
+  await pass(1_000);
+}
+
+/** The restores of `failing` fail. Returns also what each claim has asked for. */
+const restore = (flags: string, failing: readonly string[] = []) =>
+  run(`backup restore claim db --force ${flags}`, failing);
+
+async function run(line: string, failing: readonly string[] = []) {
   const transport = api.api.asTransport(administrator);
   const withBackups = Object.assign(Object.create(transport), {
     request(request: Loose, signal: Loose) {
-      if (request.method === refusedMethod) return { status: 403, body: {} };
       return request.path === backupListPath ? { status: 200, body: list } : transport.request(request, signal);
     },
   });
   const asked: Record<string, string> = {};
   const said = await brambleCommand(line, {
     actions: { connect: async () => connectionTo(withBackups) },
-    async meanwhile() {
-      for (const name of [...names, "data.s1", "data.s2", "data.s3"]) {
-        const text = await copying(name);
-        if (text?.startsWith("restoring") !== true) continue;
-        asked[name] = text.slice(-8);
-        const annotations = failing.includes(name)
-          ? { "bramble.io/restore-failure": "the disk is full" }
-          : { "bramble.io/restored": "done", "bramble.io/copying": null };
-        await send("PATCH", `${claimsPath}/${name}`, { metadata: { annotations } });
-      }
-    },
+    meanwhile: (delayMs) => restoreAsked(failing, asked, delayMs),
   });
   return { ...said, asked };
+}
+
+/** Answers the claims' requests as the controller of restores does, and notes them in `asked`. */
+async function restoreAsked(failing: readonly string[], asked: Record<string, string>, delayMs: number) {
+  await pass(delayMs);
+  for (const name of [...names, "data.s1", "data.s2", "data.s3"]) {
+    const text = await copying(name);
+    if (text?.startsWith("restoring") !== true || text.endsWith(unansweredBackup)) continue;
+    asked[name] = text.slice(-8);
+    const { body: claim } = await api.get(`${claimsPath}/${name}`);
+    const owner = claim.spec.hold;
+    const kept = owner && { ...holdReasons.prepareBackup({ schedule: "nightly", backup: text.slice(-8) }), owner };
+    const answer = failing.includes(name)
+      ? { metadata: { annotations: { "bramble.io/restore-failure": "the disk is full" } } }
+      : buildHoldPatch(claim, kept, { "bramble.io/restored": "done" });
+    await send("PATCH", `${claimsPath}/${name}`, answer);
+  }
 }
 
 async function planOnPage() {
@@ -97,16 +120,18 @@ function restoreNamespace(backup: string, listed: BackupList, items: readonly ob
   });
   return brambleCommand(`backup restore namespace default --backup ${backup}`, {
     actions: { connect: async () => connectionTo(withBackups) },
+    meanwhile: (delayMs) => restoreAsked([], {}, delayMs),
   });
 }
 
 beforeEach(async () => {
   list = { authority, backups };
   api = await TestApi.open();
+  term = new AbortController();
+  leadOrders(api, term.signal);
   await send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });
-  const nodeInfo = { kubeletVersion: "v1.34.0+bramble.0.8.0" };
   await send("PATCH", "/api/v1/nodes/b1/status", {
-    status: { conditions: [{ type: "Ready", status: "True" }], nodeInfo },
+    status: { conditions: [{ type: "Ready", status: "True" }] },
   });
   const spec = { repository: "/mnt/usb/backups", board: "b1", secretName: "backups" };
   await send("POST", "/apis/bramble.io/v1/backupschedules", { metadata: { name: "nightly" }, spec });
@@ -133,6 +158,8 @@ beforeEach(async () => {
     spec: { volumes, containers: [{ name: "app", image: "app" }] },
   });
 });
+
+afterEach(() => term.abort(new Error("the test has ended")));
 
 it("restores the claims of one pod from the newest backup that has both, and says so first", async () => {
   const { code, err, asked } = await restore("");
@@ -311,9 +338,10 @@ it("keeps the pods waiting while only a part of their data is back", async () =>
 });
 
 it("leaves a claim that waits for a backup waiting for it, if the pods cannot be stopped", async () => {
-  const waiting = "restoring from backup nightly/00000009";
+  const waiting = `restoring from backup nightly/${unansweredBackup}`;
   await send("PATCH", `${claimsPath}/files`, { metadata: { annotations: { "bramble.io/copying": waiting } } });
-  const { err } = await restore("", [], "DELETE");
+  await forbidStoppingPods();
+  const { err } = await restore("");
   expect(err).toContain("pod app cannot be stopped");
   expect([await copying("db"), await copying("files")]).toEqual([undefined, waiting]);
 });
@@ -321,7 +349,8 @@ it("leaves a claim that waits for a backup waiting for it, if the pods cannot be
 it("keeps a claim held after an interrupted restore, if the next attempt fails", async () => {
   const preparing = "preparing a restore from backup nightly/0000000a";
   await send("PATCH", `${claimsPath}/files`, { metadata: { annotations: { "bramble.io/copying": preparing } } });
-  const { err } = await restore("", [], "DELETE");
+  await forbidStoppingPods();
+  const { err } = await restore("");
   expect(err).toContain("pods still wait for files");
   expect([await copying("db"), await copying("files")]).toEqual([undefined, preparing]);
 });
@@ -342,14 +371,17 @@ function restoreWithLostAnswers(isLost: (request: Loose) => Promise<boolean>) {
       return reply;
     },
   });
-  return brambleCommand("backup restore claim db --force", { actions: { connect: async () => connectionTo(losing) } });
+  return brambleCommand("backup restore claim db --force", {
+    actions: { connect: async () => connectionTo(losing) },
+    meanwhile: pass,
+  });
 }
 
 it("keeps a group held if the results of its claims cannot be read", async () => {
   const { code, err } = await restoreWithLostAnswers(
     async ({ method }) => method === "GET" && (await copying("files"))?.startsWith("restoring") === true,
   );
-  expect(err).toContain("wait until all of their data is back");
+  expect(err).toContain("The leader goes on with the operation");
   const waiting = "restoring from backup nightly/0000000a";
   expect([code, await copying("db"), await copying("files")]).toEqual([1, waiting, waiting]);
 });
@@ -387,7 +419,8 @@ describe("a group with a path", () => {
     });
     const { code, out } = await brambleCommand("backup restore claim db --force", {
       actions: { connect: async () => connectionTo(refusing) },
-      async meanwhile() {
+      async meanwhile(delayMs) {
+        await pass(delayMs);
         const report = { id: (await readOrder())?.id ?? "", message: "done" };
         await send("PATCH", schedulePath, { metadata: { annotations: pathRestoreReport.entry(report) } });
       },
@@ -411,19 +444,16 @@ describe("a group with a path", () => {
   });
 });
 
-it("names the backup while it stops the pods of a group, so that an interrupted restore can be continued", async () => {
-  const transport = api.api.asTransport(administrator);
-  const seen: unknown[] = [];
-  const watching = Object.assign(Object.create(transport), {
-    async request(request: Loose, signal: Loose) {
-      if (request.path === backupListPath) return { status: 200, body: list };
-      if (request.method !== "DELETE") return transport.request(request, signal);
-      seen.push(findUnfinishedRestore((await api.get(`${claimsPath}/files`)).body));
-      return { status: 403, body: {} };
-    },
+it("names the backup while it stops the pods of a group", async () => {
+  await send("PATCH", "/api/v1/namespaces/default/pods/app", { metadata: { finalizers: ["example.com/slow"] } });
+  const claims = names.map((name) => ({ name, schedule: "nightly", backup: "0000000a" }));
+  const operation = { id: "1", action: "RestoreBackup", claims, force: true };
+  await send("PATCH", `${claimsPath}/db`, { spec: { operation } });
+  await pass(2_000);
+  expect(findUnfinishedRestore((await api.get(`${claimsPath}/files`)).body)).toEqual({
+    isPreparing: false,
+    request: { schedule: "nightly", backup: "0000000a" },
   });
-  await brambleCommand("backup restore claim db --force", { actions: { connect: async () => connectionTo(watching) } });
-  expect(seen).toEqual([{ isPreparing: true, request: { schedule: "nightly", backup: "0000000a" } }]);
 });
 
 it("restores beside the present data into a new claim, once, and stops no pod", async () => {
@@ -432,12 +462,6 @@ it("restores beside the present data into a new claim, once, and stops no pod", 
   expect(readRestoreRequest(body)).toEqual({ schedule: "nightly", backup: "0000000b", source: "db" });
   const pod = await api.get("/api/v1/namespaces/default/pods/app");
   expect([pod.status, await copying("db")]).toEqual([200, undefined]);
-});
-
-it("refuses to restore beside while a voter would look for the new claim's own backups", async () => {
-  await send("PATCH", "/api/v1/nodes/b1/status", { status: { nodeInfo: { kubeletVersion: "v1.34.0+bramble.0.6.0" } } });
-  const { code, err } = await restore("--beside");
-  expect([code, err]).toEqual([1, expect.stringContaining("need release 0.7.0 or newer on every voter")]);
 });
 
 it("points to the repository's address if a schedule has no backups", async () => {
@@ -546,9 +570,6 @@ describe("an application of which each board has its own claim", () => {
 
   /** s3 is not connected, and no backup has s4. */
   beforeEach(async () => {
-    // No leader runs here, so the command must carry its operations out.
-    const declaredFeatures = ownFeatures.filter((name) => name !== "ClaimOperations");
-    await send("PATCH", "/api/v1/nodes/b1/status", { status: { declaredFeatures } });
     const labels = { [composeProjectLabel]: "shop" };
     const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
     const metadata = { labels, annotations: { "bramble.io/per-board-claims": "data" } };

@@ -5,9 +5,7 @@
 
 import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
 import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
-import { holdAnnotation } from "#api/volume-names.ts";
-import { searchOwner } from "#capabilities/volumes/contract/operations/claim-holds.ts";
-import { formatRestoreReason, searchHold } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { holdEntries, holdReasons, searchOwner } from "#capabilities/volumes/contract/claim-holds.ts";
 import { dataSearchCondition } from "#capabilities/volumes/contract/volume-names.ts";
 import { type RestoreRequest, readRestoreRequest, restoreAnnotations } from "./restoring.ts";
 
@@ -57,8 +55,8 @@ export function beginSearch(
   request: RestoreRequest | undefined,
 ): PersistentVolumeClaim {
   const { metadata, spec, status } = claim;
-  const text = request === undefined ? searchHold : formatRestoreReason(request);
-  const hold = request === undefined ? { [holdAnnotation]: text } : restoreAnnotations(request);
+  const { text } = request === undefined ? holdReasons.search : holdReasons.restoreBackup(request);
+  const hold = request === undefined ? holdEntries(holdReasons.search) : restoreAnnotations(request);
   // The condition has no time, because the clock of a new board may not be set.
   const condition = buildSearchCondition(reason, reason === "NoNewerData" ? noNewerDataMessage : waitingMessage);
   const others = status.conditions?.filter(({ type }) => type !== dataSearchCondition) ?? [];

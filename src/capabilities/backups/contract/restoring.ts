@@ -3,13 +3,7 @@
 import { quote } from "shlex";
 import { z } from "zod";
 import { type AnnotatedObject, defineJsonAnnotation } from "#api/meta/json-annotation.ts";
-import { holdAnnotation } from "#api/volume-names.ts";
-import {
-  formatRestoreReason,
-  type HoldableClaim,
-  isRestoreReason,
-  readHold,
-} from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { type HoldableClaim, holdEntries, holdReasons, readHold } from "#capabilities/volumes/contract/claim-holds.ts";
 import { restoreFailureAnnotation, restoreFromAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 
 const requestSchema = z.object({
@@ -45,24 +39,22 @@ export function formatBesideName(source: string, backup: string): string {
 /** The annotations that request the restore. They must be written together. */
 export function restoreAnnotations({ schedule, backup, source, unlessNewer }: RestoreRequest): Record<string, string> {
   const request = { schedule, backup, ...(source !== undefined && { source }), ...(unlessNewer && { unlessNewer }) };
-  return { ...restoreOrder.entry(request), [holdAnnotation]: formatRestoreReason(request) };
+  return { ...restoreOrder.entry(request), ...holdEntries(holdReasons.restoreBackup(request)) };
 }
 
 /**
- * Reads a claim's restore request. It is valid only while `holdAnnotation` matches it: users and earlier releases
- * cancel or replace a request by changing only that annotation, and the leftover must not replace any data.
+ * Reads a claim's restore request, which is its hold. The details count only while they name the same backup: a person
+ * cancels a request by removing only the hold, and the leftover must not replace any data.
  */
 export function readRestoreRequest(claim: AnnotatedObject): RestoreRequest | undefined {
-  const hold = readHold(claim);
-  const order = restoreOrder.read(claim).value;
-  if (order !== undefined && isRestoreReason(hold, order)) return order;
-  return hold?.purpose.type === "restoreBackup"
-    ? { schedule: hold.purpose.schedule, backup: hold.purpose.backup }
-    : undefined;
+  const purpose = readHold(claim)?.purpose;
+  if (purpose?.type !== "restoreBackup") return undefined;
+  const details = restoreOrder.read(claim).value;
+  return details?.schedule === purpose.name.schedule && details.backup === purpose.name.backup ? details : purpose.name;
 }
 
 export interface UnfinishedRestore {
-  /** Undefined if the command of an earlier release was interrupted while it prepared the restore. */
+  /** Undefined if the hold names no backup. */
   readonly request: RestoreRequest | undefined;
   /** True if the leader does not go on by itself, so the restore needs its command or page. */
   readonly isPreparing: boolean;
@@ -78,7 +70,7 @@ export function findUnfinishedRestore(claim: HoldableClaim): UnfinishedRestore |
   const { purpose, owner } = readHold(claim) ?? {};
   if (purpose?.type !== "prepareBackup") return undefined;
   return {
-    request: purpose.backup,
+    request: purpose.name,
     isPreparing: owner?.claims === undefined || owner.problem !== undefined,
     failure: undefined,
   };

@@ -1,8 +1,8 @@
 /** Recreates a claim from a backup. */
 
 import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
-import { holdAnnotation, selectedNodeAnnotation } from "#api/volume-names.ts";
-import { formatRestoreReason } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { selectedNodeAnnotation } from "#api/volume-names.ts";
+import { holdEntries, holdReasons } from "#capabilities/volumes/contract/claim-holds.ts";
 import { restoredAnnotation, restoreFailureAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { type RestoreRequest, restoreOrder } from "./restoring.ts";
 
@@ -19,6 +19,6 @@ export function toClaimAwaitingRestore(claim: PersistentVolumeClaim, request: Re
   const kept = Object.entries(claim.metadata.annotations ?? {}).filter(
     ([key]) => ![selectedNodeAnnotation, restoreOrder.key, restoredAnnotation, restoreFailureAnnotation].includes(key),
   );
-  const annotations = { ...Object.fromEntries(kept), [holdAnnotation]: formatRestoreReason(request) };
+  const annotations = { ...Object.fromEntries(kept), ...holdEntries(holdReasons.restoreBackup(request)) };
   return { ...claim, metadata: { ...claim.metadata, annotations }, spec, status: { phase: "Pending" } };
 }

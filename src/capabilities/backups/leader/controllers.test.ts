@@ -10,7 +10,7 @@ import { theftRecord, toExposure, unknownHolding } from "#capabilities/theft/con
 import { findRepositoryExposure } from "#capabilities/theft/leader/exposed-repository.ts";
 import { formatCommandToUse } from "#capabilities/volumes/contract/data-instances.ts";
 import { beginChosenBranch, beginLineage, formatPosition } from "#capabilities/volumes/contract/position.ts";
-import { claimOperationsController } from "#capabilities/volumes/leader/operations/reconcile.ts";
+import { claimOperationsController } from "#capabilities/volumes/leader/orders/reconcile.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { SharedInformers } from "#client/shared-informers.ts";
 import { runControllers } from "#controllers/start-controllers.ts";

@@ -8,15 +8,12 @@ import type { Node } from "#api/kinds/node.ts";
 import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
+import { holdPurposeAnnotation } from "#api/rules/volumes/hold-purpose.ts";
 import { boardsToReclaim } from "#api/rules/volumes/reclaiming.ts";
 import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, holdAnnotation } from "#api/volume-names.ts";
+import { formatReleaseCommand, holdReasons, readHold } from "#capabilities/volumes/contract/claim-holds.ts";
 import { type CopyPlan, copyPlanOrder, getCopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
-import {
-  formatReleaseCommand,
-  mixtureHold,
-  readHold,
-} from "#capabilities/volumes/contract/operations/released-holds.ts";
 import {
   beginWithAnnotation,
   createdAnnotation,
@@ -113,7 +110,12 @@ function adjustKeptVolume(volume: PersistentVolume): PersistentVolume | undefine
 function unblockClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim | undefined {
   const { metadata, spec, status } = claim;
   if (metadata.annotations?.[holdAnnotation] === undefined && spec.operation === undefined) return undefined;
-  const annotations = omitKeys(metadata.annotations, [holdAnnotation, restoreOrder.key, restoreFailureAnnotation]);
+  const annotations = omitKeys(metadata.annotations, [
+    holdAnnotation,
+    holdPurposeAnnotation,
+    restoreOrder.key,
+    restoreFailureAnnotation,
+  ]);
   return {
     ...claim,
     metadata: { ...metadata, annotations },
@@ -136,7 +138,7 @@ function findHoldOfMixture(
   const hasBegun = id === owner.id && group.length > 1 && (phase === "Acting" || phase === "Halted");
   if (!hasBegun && owner.problem === undefined) return undefined;
   const problem = `${group.join(", ")} may have data of different moments: restore them again. To start the pods on the data as it is, release each claim, as with \`${formatReleaseCommand(name, namespace)}\``;
-  return { ...owner, text: mixtureHold, problem };
+  return { ...owner, text: holdReasons.mixture.text, problem };
 }
 
 function withHold(claim: PersistentVolumeClaim, hold: HoldOwner): PersistentVolumeClaim {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { readHold, searchHold } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { holdEntries, holdReasons, readHold } from "#capabilities/volumes/contract/claim-holds.ts";
 import type { Loose } from "#test/support/apiserver/test-api.ts";
 import { readRestoreRequest } from "../contract/restoring.ts";
 import { type NewFleet, planLostBoardRemoval } from "./lost-boards.ts";
@@ -161,7 +161,7 @@ it("repeats no old decision on the newer data of a kept board", () => {
   expect(JSON.parse(text)).toEqual({ ...plan, former: [{ board: "kept", epoch: 2, fate: "aside" }] });
   expect([others, claim.metadata.annotations]).toEqual([
     { "bramble.io/created": "true" },
-    { "bramble.io/copying": searchHold },
+    holdEntries(holdReasons.search),
   ]);
   expect(byHand.spec.persistentVolumeReclaimPolicy).toBe("Retain");
 });

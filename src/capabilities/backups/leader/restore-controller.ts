@@ -5,8 +5,7 @@ import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/
 import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
 import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "#api/volume-names.ts";
-import { buildHoldPatch } from "#capabilities/volumes/contract/operations/claim-holds.ts";
-import { formatPreparingReason, readHold } from "#capabilities/volumes/contract/operations/released-holds.ts";
+import { buildHoldPatch, holdReasons, readHold } from "#capabilities/volumes/contract/claim-holds.ts";
 import { restoredAnnotation, restoreFailureAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { type Controller, done, type Outcome } from "#client/controller.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
@@ -98,7 +97,9 @@ export function claimRestoreController(context: ControllerContext, ports: ClaimR
       // An operation that was undone too late must learn that the data has changed.
       if (!isAsked && (owner === undefined || owner.id !== before.spec.hold?.id)) return;
       const kept =
-        owner?.claims === undefined ? undefined : { ...owner, text: formatPreparingReason(request), aside: undefined };
+        owner?.claims === undefined
+          ? undefined
+          : { ...holdReasons.prepareBackup(request), owner: { ...owner, aside: undefined } };
       const patch = buildHoldPatch(claim, kept, { ...noRequest, [restoredAnnotation]: message });
       try {
         const written = await client.mergePatch(persistentVolumeClaimResource, claim.metadata, patch, signal);

@@ -6,6 +6,7 @@ import { findCondition } from "#api/meta/condition.ts";
 import { list, requireReady } from "#api/typed-requests.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { UsageError } from "#lib/errors.ts";
+import { explainRefusedHold } from "../contract/claim-holds.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
 import { listPodsUsingClaims } from "../contract/claim-pods.ts";
 import { describeSplitClaimGroup } from "../contract/claim-siblings.ts";
@@ -13,7 +14,6 @@ import { getCopyPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import { hasUnreadableReport, readCopyReports } from "../contract/copy-report.ts";
 import { isDataBehind } from "../contract/data-instances.ts";
 import { startClaimsEmpty } from "../contract/give-directories.ts";
-import { explainRefusedHold } from "../contract/operations/claim-holds.ts";
 import { dataMissingCondition } from "../contract/volume-names.ts";
 import { readClaim } from "./copy-volume.ts";
 

@@ -5,12 +5,11 @@ import { requireReady } from "#api/typed-requests.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { UsageError } from "#lib/errors.ts";
-import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
 import { createFromDirectory, prepareReplacement, requireNewVolumeName } from "../contract/claim-from-directory.ts";
+import { explainRefusedHold } from "../contract/claim-holds.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { describeSplitClaimGroup } from "../contract/claim-siblings.ts";
 import { giveClaimsDirectories } from "../contract/give-directories.ts";
-import { explainRefusedHold } from "../contract/operations/claim-holds.ts";
 import { listDataOfVolume, warnOfFullTrash } from "../contract/trash-space.ts";
 import { beginWithAnnotation } from "../contract/volume-names.ts";
 import { requireUnusedStray } from "./directory-users.ts";
@@ -31,7 +30,6 @@ export async function createClaimFromDirectory(
   session: ObjectSession,
   directory: OnBoard,
   flags: ClaimFlags,
-  transfer: TransferArchive,
 ): Promise<void> {
   const { id, board, origin } = directory;
   const name = flags.as ?? origin?.claim;
@@ -57,9 +55,7 @@ export async function createClaimFromDirectory(
   if (isReplacement) {
     const { volume, ...choice } = await prepareReplacement(session, present, directory);
     await warnOfFullTrash(session, listDataOfVolume(volume));
-    await giveClaimsDirectories(session, [choice], flags, (old, from) =>
-      removeOldDirectory(session, old, from, transfer),
-    );
+    await giveClaimsDirectories(session, [choice], flags);
   }
   const claim = isReplacement ? present : await createFromDirectory(session, { namespace, name }, present, directory);
   const apart = await describeSplitClaimGroup(session, claim, board);

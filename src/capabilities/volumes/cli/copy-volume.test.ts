@@ -1,24 +1,33 @@
-import { beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ApiTransport } from "#api/exchange.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import { overviewPath } from "#protocol/telemetry/overview.ts";
 import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { leadOrders, passTime } from "#test/support/capabilities/volumes/leader/moving-fleet.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
-import type { ArchiveRequest } from "../contract/archive-transfer.ts";
 import { type CopyPlan, copyPlanAnnotation, createInitialPlan } from "../contract/copy-plan.ts";
+import { encodeNote } from "../contract/volume-copy.ts";
 import { copyReportsAnnotation } from "../contract/volume-names.ts";
 
 const claims = "/api/v1/namespaces/default/persistentvolumeclaims";
 const volumes = "/api/v1/persistentvolumes";
 const merge = "application/merge-patch+json";
 let fleet: TestApi;
+let term: AbortController;
+/** What the leader has asked of the boards, and what happens at the end of each archive that one receives. */
+let asked: string[];
+let endArchive: () => unknown;
 
-/** The claim `notes` has its volume on b1. The voter b1 has release 0.7.0, so the commands carry out moves themselves. */
+/** The claim `notes` has its volume on b1. The leader carries out orders, and the tests write the plans of copies. */
 beforeEach(async () => {
   fleet = await TestApi.open();
+  term = new AbortController();
+  asked = [];
+  endArchive = () => {};
+  leadOrders(fleet, term.signal, { open: openEmptyArchive });
   for (const name of ["b1", "b2"]) {
     await fleet.send("POST", "/api/v1/nodes", { metadata: { name } });
-    const nodeInfo = { kubeletVersion: "v1.34.0+bramble.0.7.0" };
-    const status = { conditions: [{ type: "Ready", status: "True" }], nodeInfo };
+    const status = { conditions: [{ type: "Ready", status: "True" }] };
     await fleet.send("PATCH", `/api/v1/nodes/${name}/status`, { status }, merge);
   }
   const storage = { accessModes: ["ReadWriteOnce"], storageClassName: "local" };
@@ -38,6 +47,26 @@ beforeEach(async () => {
   });
 });
 
+afterEach(() => term.abort(new Error("the test has ended")));
+
+const openEmptyArchive: BoardStreams["open"] = async (board, request) => {
+  asked.push(`${request.type} ${"volume" in request && request.volume} ${board}`);
+  const sum = { bytes: 0, sha256: "" };
+  return {
+    async *read(channel) {
+      if (request.type === "volumeWrite") {
+        await endArchive();
+        yield encodeNote({ type: "received", ...sum });
+      } else if (channel === 2) yield* [encodeNote({ type: "size", bytes: 0 }), encodeNote({ type: "whole", ...sum })];
+    },
+    ended: Promise.resolve({ type: "done" }),
+    write: async () => {},
+    finish() {},
+    resize() {},
+    close() {},
+  };
+};
+
 function onBoard(board: string) {
   const expression = { key: "kubernetes.io/hostname", operator: "In", values: [board] };
   return { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [expression] }] } } };
@@ -46,83 +75,64 @@ function onBoard(board: string) {
 const isHeld = async () => (await fleet.get(`${claims}/notes`)).body.metadata.annotations?.["bramble.io/copying"];
 const boardOfVolume = async () => (await fleet.get(`${volumes}/pv`)).body.metadata.labels["bramble.io/board"];
 
-/** Moves the volume to b2. The voter is away from the copy's end on, until the command has paused `pauses` times. */
-async function move(pauses: number, end: () => unknown = () => {}) {
-  const copies: ArchiveRequest[] = [];
-  let away = 0;
-  const api = fleet.api.asTransport(administrator);
-  const unsteady: ApiTransport = {
-    watch: (...request) => api.watch(...request),
-    async request(request, signal) {
-      if (away > 0) throw new Error("connection refused");
-      return api.request(request, signal);
-    },
-  };
-  const result = await brambleCommand("volume move notes --to b2", {
-    actions: {
-      connect: async () => connectionTo(unsteady),
-      async transferArchive(_, request) {
-        copies.push(request);
-        if (request.remove === undefined) {
-          away = pauses;
-          await end();
-        }
-        return [];
-      },
-    },
-    async meanwhile() {
-      away -= 1;
-    },
-  });
-  return { ...result, copies };
+async function meanwhile(delayMs: number): Promise<void> {
+  await passTime(fleet, delayMs);
+  for (const { metadata } of (await fleet.get("/api/v1/pods")).body.items)
+    if (metadata.deletionTimestamp !== undefined)
+      await fleet.send("DELETE", `/api/v1/namespaces/default/pods/${metadata.name}`, { gracePeriodSeconds: 0 });
 }
 
-it("a volume moves, and its claim is free again, also if the voter restarts after the copy", async () => {
-  const { code, copies } = await move(20);
-  expect([code, await boardOfVolume(), await isHeld()]).toEqual([0, "b2", undefined]);
-  expect(copies).toEqual([
-    { volume: "pv", from: "b1", to: "b2" },
-    { volume: "pv", remove: "b1" },
-  ]);
+function move(end: () => unknown = () => {}) {
+  endArchive = end;
+  return withClaims("volume move notes --to b2 --archive");
+}
+
+it("a volume moves by archive, and its claim is free again", async () => {
+  expect([(await move()).code, await boardOfVolume(), await isHeld()]).toEqual([0, "b2", undefined]);
+  expect(asked).toEqual(["volumeRead pv b1", "volumeWrite pv b2", "volumeRemove pv b1"]);
 });
 
 it("a claim does not move the volume of another claim that it names", async () => {
   const spec = { claimRef: { namespace: "shop" } };
   await fleet.send("PATCH", `${volumes}/pv`, { spec }, "application/merge-patch+json");
-  const { err, copies } = await move(0);
-  expect([copies, await boardOfVolume()]).toEqual([[], "b1"]);
+  const { err } = await move();
+  expect([asked, await boardOfVolume()]).toEqual([[], "b1"]);
   expect(err).toContain('persistentvolume "pv" belongs to another claim than "notes"');
 });
 
-it("a claim is free again after a copy that failed with the voter", async () => {
-  const { code, err } = await move(20, () => {
-    throw new Error("the connection was lost");
-  });
+it("a claim is free again after an archive that has failed", async () => {
+  const { code, err } = await move(() => Promise.reject(new Error("the connection was lost")));
   expect([code, err]).toEqual([1, expect.stringContaining("the connection was lost")]);
   expect([await boardOfVolume(), await isHeld()]).toEqual(["b1", undefined]);
 });
 
-it("a claim that cannot be released is named, with the command for it", async () => {
-  const { code, err } = await move(1_000);
-  expect([code, await boardOfVolume(), await isHeld()]).toEqual([1, "b1", "moving to b2"]);
-  expect(err).toContain("release it with `bramble annotate pvc notes -n default bramble.io/copying-`");
+it("an archive that is called off leaves the volume where it is", async () => {
+  const { err } = await move(() =>
+    fleet.send("PATCH", `${volumes}/pv`, { spec: { move: null } }, merge).then(() => passTime(fleet, 200)),
+  );
+  expect([err, await boardOfVolume(), await isHeld()]).toEqual([
+    expect.stringContaining("called off"),
+    "b1",
+    undefined,
+  ]);
 });
 
 const hold = (why: string | null) =>
   fleet.send("PATCH", `${claims}/notes`, { metadata: { annotations: { "bramble.io/copying": why } } }, merge);
 
-it("a second attempt releases the claim if the first was killed after the move", async () => {
-  await fleet.send("PATCH", `${volumes}/pv`, { metadata: { labels: { "bramble.io/board": "b2" } } }, merge);
-  await hold("saving to a file");
-  expect((await move(0)).copies).toEqual([]);
-  expect(await isHeld()).toBe("saving to a file");
-  await hold("moving to b2");
-  expect((await move(0)).code).toBe(0);
-  expect(await isHeld()).toBeUndefined();
+it("a move takes over a hold that has outlasted an earlier one", async () => {
+  await hold("moving to b3");
+  expect([(await move()).code, await isHeld()]).toEqual([0, undefined]);
+});
+
+it("a move to the volume's own board names a hold that is left, with the command that releases it", async () => {
+  await hold("moving to b1");
+  const { err } = await withClaims("volume move notes --to b1");
+  expect(err).toContain("`bramble annotate pvc notes -n default bramble.io/copying-`");
 });
 
 it("a volume stays where pods may have changed it during the copy", async () => {
-  const { code, err } = await move(0, () => hold(null));
+  const { code, err } = await move(() => hold(null));
   expect([code, await boardOfVolume()]).toEqual([1, "b1"]);
   expect(err).toContain("pods may have changed notes during the copy");
 });
@@ -138,13 +148,14 @@ it("no pod stops if another one of the claim is on a board that is away", async 
       spec: { nodeName, volumes, containers: [{ name: "a", image: "a" }] },
     });
   }
-  expect((await move(0)).err).toContain("is on board b3, which is not connected");
+  expect((await move()).err).toContain("is on board b3, which is not connected");
   expect((await fleet.get(`${pods}/on-b1`)).body.metadata.deletionTimestamp).toBeUndefined();
 });
 
-async function withClaims(line: string) {
+async function withClaims(line: string, afterPause = async () => {}) {
   const api = fleet.api.asTransport(administrator);
   return brambleCommand(line, {
+    meanwhile: (delayMs) => meanwhile(delayMs).then(afterPause),
     actions: {
       connect: async () => connectionTo(api),
       transferArchive: async () => [],
@@ -152,23 +163,6 @@ async function withClaims(line: string) {
     },
   });
 }
-
-it.each(["save notes notes.tar", "restore notes notes.tar"])(
-  "volume %s holds the claim with the command that releases it, in case it is killed",
-  async (line) => {
-    const { promise: isTransferring, resolve } = Promise.withResolvers<void>();
-    void brambleCommand(`volume ${line}`, {
-      actions: {
-        connect: async () => connectionTo(fleet.api.asTransport(administrator)),
-        checkVolumeFile: async () => {},
-        transferArchive: () => new Promise(() => resolve()),
-      },
-    });
-    await isTransferring;
-    const [, remedy = ""] = /if that command no longer runs, .*`bramble (.*)`/.exec(await isHeld()) ?? [];
-    expect([(await withClaims(remedy)).code, await isHeld()]).toEqual([0, undefined]);
-  },
-);
 
 it("a save respects the hold of another save, and does not call off a restore", async () => {
   await hold("saving to a file");
@@ -185,6 +179,7 @@ it("of two saves at once, one is refused, and the claim stays held for the other
   const save = (seed: number) =>
     brambleCommand("volume save notes notes.tar", {
       seed,
+      meanwhile,
       actions: {
         connect: async () => connectionTo(fleet.api.asTransport(administrator)),
         checkVolumeFile: async () => {},
@@ -192,7 +187,8 @@ it("of two saves at once, one is refused, and the claim stays held for the other
       },
     });
   const saves = [save(0), save(1)];
-  expect([(await Promise.race(saves)).code, await isHeld()]).toEqual([1, expect.stringContaining("saving to a file")]);
+  expect((await Promise.race(saves)).code).toBe(1);
+  await expect.poll(isHeld).toBe("saving to a file");
   finished.resolve([]);
   expect([(await Promise.all(saves)).map(({ code }) => code).sort(), await isHeld()]).toEqual([[0, 1], undefined]);
 });
@@ -200,14 +196,6 @@ it("of two saves at once, one is refused, and the claim stays held for the other
 async function bindClaim(): Promise<void> {
   await fleet.send("PATCH", `${volumes}/pv/status`, { status: { phase: "Bound" } }, merge);
 }
-
-it("a drain takes claims along, unless it is told not to", async () => {
-  await bindClaim();
-  await withClaims("drain b1 --leave-claims");
-  expect(await boardOfVolume()).toBe("b1");
-  expect((await withClaims("drain b1")).out).toContain("notes has moved from b1 to b2.\nnode/b1 drained");
-  expect(await boardOfVolume()).toBe("b2");
-});
 
 it("a drain says that a pod's hostPath stays behind", async () => {
   const volumeMounts = [{ name: "data", mountPath: "/data" }];
@@ -282,18 +270,18 @@ const boardsOfBoth = async () => [
 
 it("the claims of one pod move together, with one stop", async () => {
   await addSibling();
-  const { code, err } = await move(0);
+  const { code, err } = await move();
   expect([code, await boardsOfBoth(), err.match(/stopped/g)?.length]).toEqual([0, ["b2", "b2"], 1]);
 });
 
 it("neither claim of a pod moves if the second one fails", async () => {
   await addSibling();
   let count = 0;
-  const { code, copies } = await move(0, () => {
+  const { code } = await move(() => {
     if (++count === 2) throw new Error("the disk is full");
   });
   expect([code, await boardsOfBoth(), await isHeld()]).toEqual([1, ["b1", "b1"], undefined]);
-  expect(copies.at(-1)).toEqual({ volume: "pv", remove: "b2" });
+  expect(asked.at(-1)).toBe("volumeRemove pv b2");
 });
 
 /** Both claims have come to b1 in the epoch 2, and are sent to b2 together. */
@@ -408,21 +396,13 @@ it("no archive carries a damaged volume to another board, from which it would ov
   expect(err).toContain("bramble volume move logs -n default --to b2");
 });
 
-it.each([
-  [createInitialPlan("b1"), "notes stays on b1: the move was called off"],
-  [{ ...createInitialPlan("b2"), takeover: { from: "b1" } }, "too late to stop: notes has been handed to b2"],
-])("an interrupted move says where the volume is: %#", async (plan, words) => {
-  const interruption = new AbortController();
-  const { code, err } = await brambleCommand("volume move notes --to b2", {
-    actions: { connect: async () => connectionTo(fleet.api.asTransport(administrator)) },
-    interruption: interruption.signal,
-    async meanwhile() {
-      const annotations = { [copyPlanAnnotation]: JSON.stringify(plan) };
-      await fleet.send("PATCH", `${volumes}/pv`, { metadata: { annotations } }, merge);
-      interruption.abort(new Error("interrupted"));
-    },
+it("a move that is called off after the handover says that it is too late", async () => {
+  const { code, err } = await withClaims("volume move notes --to b2", async () => {
+    const plan = { ...createInitialPlan("b2"), takeover: { from: "b1" } };
+    const metadata = { annotations: { [copyPlanAnnotation]: JSON.stringify(plan) } };
+    await fleet.send("PATCH", `${volumes}/pv`, { metadata, spec: { move: null } }, merge);
   });
-  expect([code, err]).toEqual([1, expect.stringContaining(words)]);
+  expect([code, err]).toEqual([1, expect.stringContaining("too late to stop: notes has been handed to b2")]);
 });
 
 it("the status lists retained volumes", async () => {
@@ -453,7 +433,8 @@ it.each([
   let pauses = 0;
   const { err } = await brambleCommand("volume move notes --to b2", {
     actions: { connect: async () => connectionTo(fleet.api.asTransport(administrator)) },
-    async meanwhile() {
+    async meanwhile(delayMs) {
+      await meanwhile(delayMs);
       if (++pauses > 3) throw new Error("still waiting");
       const plan = { ...createInitialPlan("b2"), takeover: { from: "b1" } };
       for (const volume of ["pv", "pv-logs"]) await annotate(`${volumes}/${volume}`, copyPlanAnnotation, plan);

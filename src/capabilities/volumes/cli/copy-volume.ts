@@ -8,14 +8,13 @@ import { selectedNodeAnnotation } from "#api/volume-names.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { poll } from "#lib/poll.ts";
-import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
+import type { TransferArchive } from "../contract/archive-transfer.ts";
+import { describeHold, explainRefusedHold } from "../contract/claim-holds.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { isRefusal, readVolumeAndBoard, retryUntilReady } from "../contract/claim-operations.ts";
 import { describeSplitClaimGroup } from "../contract/claim-siblings.ts";
 import { requireNoTakeoverOn, requireReadablePlan } from "../contract/copy-plan.ts";
-import { describeHold, explainRefusedHold } from "../contract/operations/claim-holds.ts";
-import { type CommandWork, UnknownOutcomeError } from "../contract/operations/follow-operation.ts";
-import { runOperation } from "../contract/operations/run-operation.ts";
+import { type CommandWork, runOperation, UnknownOutcomeError } from "../contract/run-operation.ts";
 import { listDataOfVolume, warnOfFullTrash } from "../contract/trash-space.ts";
 
 const bindingMsMax = 60_000;
@@ -95,7 +94,6 @@ export async function restoreVolume(
         throw new UnknownOutcomeError(`${to} has not confirmed the restore (${messageOf(cause)})`, { cause });
       });
     },
-    removeOld: (old, board) => removeOldDirectory(session, old, board, transfer),
   });
   session.io.out(`The volume of ${claimName} on ${to} has the content of ${file}.\n`);
   const apart = await describeSplitClaimGroup(session, claim, to);

@@ -5,17 +5,9 @@ import type { CliActions, CliContext } from "#cli/cli-actions.ts";
 import { type Flags, graceOption, sessionOpener } from "#cli/objects/object-options.ts";
 import { optionalDuration } from "#cli/objects/object-values.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
-import type { OtherData } from "../contract/volume-additions.ts";
 import { type DrainFlags, drainBoard } from "./drain-board.ts";
-import type { VolumeActions } from "./volume-actions.ts";
-import { createArchiveTransfer } from "./volume-commands.ts";
 
-export function addDrainCommand(
-  program: Command,
-  actions: CliActions & VolumeActions,
-  io: CliContext,
-  otherData: readonly OtherData[],
-): void {
+export function addDrainCommand(program: Command, actions: CliActions, io: CliContext): void {
   const open = sessionOpener(actions, io);
   addConnectionOptions(
     program
@@ -37,7 +29,5 @@ export function addDrainCommand(
         .default(0)
         .argParser(optionalDuration("--timeout")),
     )
-    .action(async (board: string, flags: Flags & DrainFlags) =>
-      drainBoard(await open(flags), board, flags, createArchiveTransfer(actions, flags, io), otherData),
-    );
+    .action(async (board: string, flags: Flags & DrainFlags) => drainBoard(await open(flags), board, flags));
 }

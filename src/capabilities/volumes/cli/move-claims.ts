@@ -2,27 +2,19 @@
 
 import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
-import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
-import { podResource } from "#api/kinds/pod.ts";
-import { storageClassResource } from "#api/kinds/storage/storage-class.ts";
-import { isMoveUnderWay, type MoveOrder, type MoveStatus } from "#api/kinds/volume-move.ts";
-import { objectPath } from "#api/resource-path.ts";
-import { workloadResources } from "#api/rules/workload-kinds.ts";
+import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
+import { isMoveUnderWay, isStatusOf, type MoveOrder, type MoveStatus } from "#api/kinds/volume-move.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import { askEveryMs, list, patch, read, requireReady, retryUntilVoterAnswers } from "#api/typed-requests.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { UsageError } from "#lib/errors.ts";
 import { poll } from "#lib/poll.ts";
-import type { TransferArchive } from "../contract/archive-transfer.ts";
+import { adviseOnOperation, describeHold } from "../contract/claim-holds.ts";
 import { readVolumeAndBoard, type VolumeFlags } from "../contract/claim-operations.ts";
 import { findTiedClaims, type PlacedClaim } from "../contract/claim-siblings.ts";
-import { type FleetState, type Member, nameOf } from "../contract/moves/fleet-state.ts";
-import { listMovingVolumes } from "../contract/moves/moving-volumes.ts";
-import { isStatusOf } from "../contract/moves/plan-move.ts";
-import { releaseHold } from "../contract/operations/claim-holds.ts";
-import { isMoveReason, readHold } from "../contract/operations/released-holds.ts";
+import { watchOrder } from "../contract/watch-order.ts";
 import { readClaim } from "./copy-volume.ts";
-import { ignoreForbidden, LocalOrders } from "./local-orders.ts";
-import { ProgressPrinter, watchOrder } from "./watch-order.ts";
+import { ProgressPrinter } from "./progress-printer.ts";
 
 export interface MoveFlags extends VolumeFlags {
   readonly to: string;
@@ -32,132 +24,95 @@ export interface MoveFlags extends VolumeFlags {
   readonly only?: boolean;
 }
 
+/** A move that takes `claim` along. `volume` has the order, and may be another claim's. */
+interface GivenMove {
+  readonly claim: PersistentVolumeClaim;
+  readonly volume: PersistentVolume;
+  readonly order: MoveOrder;
+}
+
 /** The time for an election, and for the cleanup after an archive. */
 const endMsMax = 120_000;
 
-export async function moveVolume(
-  session: ObjectSession,
-  name: string,
-  flags: MoveFlags,
-  transfer: TransferArchive,
-): Promise<void> {
+export async function moveVolume(session: ObjectSession, name: string, flags: MoveFlags): Promise<void> {
+  const { io } = session;
   const { to } = flags;
   const claim = await readClaim(session, name);
   const own = { claim, ...(await readVolumeAndBoard(session, claim)) };
-  const running = (await list(session, persistentVolumeResource)).find((volume) => isMoving(volume, own));
-  const earlier = running?.spec.move;
-  if (running !== undefined && earlier !== undefined) {
-    const from = running.status.move?.from ?? own.board;
-    if (earlier.to === to && (earlier.archive === "Always") === flags.archive)
-      return requireMoved(await watchMove(session, { ...own, volume: running, board: from }, earlier));
-    if (to !== from) await requireReady(session, to);
-    await patch(session, persistentVolumeResource, running.metadata, { spec: { move: null } });
-    await awaitEndOfMove(session, running);
-    const isStopped = (await readVolumeAndBoard(session, claim)).board === from;
-    if (!isStopped)
-      throw new UsageError(`too late to stop: ${name} has been handed to ${earlier.to}, with all its data`);
-    session.io.out(`The move of ${name} to ${earlier.to} is called off.\n`);
-    return moveVolume(session, name, flags, transfer);
+  const running = await findMove(session, claim);
+  if (running !== undefined) {
+    if (running.order.to === to && (running.order.archive === "Always") === flags.archive)
+      return watchMove(session, running);
+    if (to !== own.board) await requireReady(session, to);
+    await callOffMove(session, running);
+    return moveVolume(session, name, flags);
   }
   await requireReady(session, to);
   const { siblings, companions } = await findTiedClaims(session, claim);
-  const group = [own, ...siblings];
-  for (const { claim: arrived } of [...group, ...companions].filter(({ board }) => board === to)) {
-    // Releases a claim that is still held because a command that carried out the move itself was killed.
-    const isLeft = (one: PersistentVolumeClaim) => isMoveReason(readHold(one)?.text, to);
-    if (isLeft(arrived)) await releaseHold(session, arrived, isLeft);
-  }
-  if (own.board === to) session.io.out(`The volume of ${name} is on ${to} already.\n`);
-  else await requireReady(session, own.board);
+  if (own.board === to) {
+    io.out(`The volume of ${name} is on ${to} already.\n`);
+    const held = describeHold(claim);
+    if (held !== undefined) io.err(`Warning: ${held}\n`);
+  } else await requireReady(session, own.board);
   const online = (await list(session, nodeResource)).filter(isNodeReady).map(({ metadata }) => metadata.name);
-  const moving = group.filter(({ board }) => board !== to && (board === own.board || online.includes(board)));
+  const moving = [own, ...siblings].filter(
+    ({ board }) => board !== to && (board === own.board || online.includes(board)),
+  );
   const others = moving.filter((one) => one !== own);
-  if (others.length > 0) session.io.err(`also moving ${joinNames(others)}, which the same pods use\n`);
-  if (own.board !== to && companions.some(({ board }) => board === own.board))
-    await printCompanions(session, own, group, flags);
+  if (others.length > 0) io.err(`also moving ${joinNames(others)}, which the same pods use\n`);
   // An order takes along the other claims on the same board. From a further board, only those of the same pods come.
   for (const [first] of Map.groupBy(moving, ({ board }) => board).values()) {
     if (first === undefined) continue;
-    requireMoved(await moveGroup(session, first, first === own ? flags : { ...flags, only: true }, transfer));
+    const move = await orderMove(session, first, first === own ? flags : { ...flags, only: true });
+    await watchMove(session, move, first === own ? companions.filter(({ board }) => board === own.board) : []);
   }
 }
 
-async function printCompanions(session: ObjectSession, own: PlacedClaim, group: readonly Member[], flags: MoveFlags) {
-  const fleet = await readNamespace(session, own.claim.metadata.namespace);
-  const { moving, staying } = listMovingVolumes(fleet, own.volume, flags);
-  const along = moving.filter((member) => !group.some((one) => nameOf(one) === nameOf(member)));
-  if (along.length > 0)
-    session.io.err(
-      `also moving ${joinNames(along)}, which the same application uses; with --only, that stays on ${own.board}\n`,
-    );
-  if (staying.length > 0 && flags.only !== true)
-    session.io.err(
-      `Warning: ${joinNames(staying)} of the same application stays on ${own.board}, because ${flags.to} does not suit its pods or its volume\n`,
-    );
+/** Finds the order that moves the claim, unless it has ended. */
+export async function findMove(session: ObjectSession, claim: PersistentVolumeClaim): Promise<GivenMove | undefined> {
+  const movesClaim = ({ metadata, spec, status: { move } }: PersistentVolume) => {
+    if (spec.move === undefined) return false;
+    if (move === undefined || !isStatusOf(spec.move, move)) return metadata.name === claim.spec.volumeName;
+    return isMoveUnderWay(move) && move.volumes.some(({ name }) => name === claim.spec.volumeName);
+  };
+  const volumes = await list(session, persistentVolumeResource).catch(ignoreStatus(httpStatus.forbidden));
+  const volume = volumes?.find(movesClaim);
+  return volume?.spec.move && { claim, volume, order: volume.spec.move };
 }
 
-function joinNames(members: readonly Member[]): string {
-  return members.map(nameOf).join(", ");
-}
-
-/** Whether `volume` has an order that has not ended, and that moves the claim. */
-function isMoving({ metadata, spec, status: { move } }: PersistentVolume, { volume }: PlacedClaim): boolean {
-  if (spec.move === undefined) return false;
-  if (move === undefined || !isStatusOf(spec.move, move)) return metadata.name === volume.metadata.name;
-  return isMoveUnderWay(move) && move.volumes.some(({ name }) => name === volume.metadata.name);
-}
-
-async function awaitEndOfMove(session: ObjectSession, { metadata: { name } }: PersistentVolume): Promise<void> {
+/** Throws `UsageError` if the new board has the volume already. */
+export async function callOffMove(session: ObjectSession, { claim, volume, order }: GivenMove): Promise<void> {
+  const { name } = claim.metadata;
+  await patch(session, persistentVolumeResource, volume.metadata, { spec: { move: null } });
   const timeoutError = () => new UsageError("the leader has not ended the move yet: see `bramble status`");
   await poll(session.io, { everyMs: askEveryMs, timeoutMs: endMsMax, timeoutError }, async () => {
-    const { status } = await retryUntilVoterAnswers(session, () => read(session, persistentVolumeResource, name));
-    return !isMoveUnderWay(status.move);
+    const readVolume = () => read(session, persistentVolumeResource, volume.metadata.name);
+    return !isMoveUnderWay((await retryUntilVoterAnswers(session, readVolume)).status.move);
   });
+  if ((await readVolumeAndBoard(session, claim)).board === order.to)
+    throw new UsageError(`too late to stop: ${name} has been handed to ${order.to}, with all its data`);
+  session.io.out(`The move of ${name} to ${order.to} is called off.\n`);
 }
 
-function requireMoved(status: MoveStatus | undefined): void {
-  if (status?.phase !== "Moved") throw new UsageError(status?.message ?? "the volume was deleted during its move");
-}
-
-async function moveGroup(session: ObjectSession, placed: PlacedClaim, flags: MoveFlags, transfer: TransferArchive) {
-  const { name, resourceVersion: id = "" } = placed.volume.metadata;
-  const { to, force } = flags;
-  const archive = flags.archive ? "Always" : "IfNeeded";
-  const order: MoveOrder = { id, to, force, archive, paused: false, ...(flags.only === true && { only: true }) };
-  if (await orderMove(session, name, order).catch(ignoreForbidden)) return watchMove(session, placed, order);
-  const local = new LocalOrders(session, transfer);
-  const printer = new ProgressPrinter(session.io);
-  const statusOf = () => local.moves.get(name)?.status;
-  local.moves.set(name, { order });
-  await local.run(
-    () => readNamespace(session, placed.claim.metadata.namespace),
-    () => {
-      const status = statusOf();
-      if (status !== undefined) printer.showMove(status);
-    },
+async function orderMove(session: ObjectSession, { claim, volume }: PlacedClaim, flags: MoveFlags): Promise<GivenMove> {
+  const { to, force, only } = flags;
+  const id = volume.metadata.resourceVersion ?? "";
+  const order: MoveOrder = { id, to, force, archive: flags.archive ? "Always" : "Never", paused: false, only };
+  const move = { ...order, only: only === true || null, drain: null, by: null };
+  await retryUntilVoterAnswers(session, () =>
+    patch(session, persistentVolumeResource, volume.metadata, { spec: { move } }),
   );
-  return statusOf();
+  return { claim, volume, order };
 }
 
-/** Returns false if a voter of an earlier release has dropped the order. */
-async function orderMove(session: ObjectSession, name: string, order: MoveOrder): Promise<boolean> {
-  const written = await retryUntilVoterAnswers(session, () =>
-    session.request({
-      method: "PATCH",
-      path: objectPath(persistentVolumeResource, { name }),
-      query: { fieldValidation: "Ignore" },
-      contentType: "application/merge-patch+json",
-      body: { spec: { move: { only: null, ...order, drain: null, by: null } } },
-    }),
-  );
-  return persistentVolumeResource.schema.parse(written).spec.move?.id === order.id;
-}
-
-function watchMove(session: ObjectSession, { claim, volume, board }: PlacedClaim, order: MoveOrder) {
+/** Throws `UsageError` if the move fails. Says which of the application's `companions` the leader takes along. */
+export async function watchMove(session: ObjectSession, move: GivenMove, companions: readonly PlacedClaim[] = []) {
+  const { claim, volume, order } = move;
   const printer = new ProgressPrinter(session.io);
-  return watchOrder<MoveStatus>(session, {
+  let hasBegun = false;
+  const { phase, message } = await watchOrder<MoveStatus>(session, {
     noun: "move",
-    callOff: `bramble volume move ${claim.metadata.name} -n ${claim.metadata.namespace} --to ${board}`,
+    advice: adviseOnOperation(claim.metadata.name, claim.metadata.namespace),
     async read() {
       const { spec, status } = await read(session, persistentVolumeResource, volume.metadata.name);
       return {
@@ -165,20 +120,28 @@ function watchMove(session: ObjectSession, { claim, volume, board }: PlacedClaim
         status: isStatusOf(order, status.move) ? status.move : undefined,
       };
     },
-    show: (status) => printer.showMove(status),
-    hasEnded: (status) => !isMoveUnderWay(status),
+    show(status) {
+      if (!hasBegun && status.phase !== "Failed") printCompanions(session, companions, order, status);
+      hasBegun = true;
+      printer.showMove(status);
+    },
+    isOver: (status) => !isMoveUnderWay(status),
   });
+  if (phase !== "Moved") throw new UsageError(message);
 }
 
-async function readNamespace(session: ObjectSession, namespace: string | undefined): Promise<FleetState> {
-  const listings = workloadResources.map((resource) => list(session, resource, {}, namespace).catch(ignoreForbidden));
-  const workloads = (await Promise.all(listings)).flatMap((each) => each || []);
-  return {
-    volumes: await list(session, persistentVolumeResource),
-    nodes: await list(session, nodeResource),
-    claims: await list(session, persistentVolumeClaimResource, {}, namespace),
-    pods: await list(session, podResource, {}, namespace),
-    classes: (await list(session, storageClassResource).catch(ignoreForbidden)) || [],
-    workloads,
-  };
+function printCompanions({ io }: ObjectSession, all: readonly PlacedClaim[], { only }: MoveOrder, status: MoveStatus) {
+  const { from, to, volumes } = status;
+  const along = all.filter(({ volume }) => volumes.some(({ name }) => name === volume.metadata.name));
+  const staying = all.filter((one) => !along.includes(one));
+  if (along.length > 0)
+    io.err(`also moving ${joinNames(along)}, which the same application uses; with --only, that stays on ${from}\n`);
+  if (staying.length > 0 && only !== true)
+    io.err(
+      `Warning: ${joinNames(staying)} of the same application stays on ${from}, because ${to} does not suit its pods or its volume\n`,
+    );
+}
+
+function joinNames(placed: readonly PlacedClaim[]): string {
+  return placed.map(({ claim }) => claim.metadata.name).join(", ");
 }

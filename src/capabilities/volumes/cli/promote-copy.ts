@@ -1,6 +1,5 @@
 /** `bramble volume promote`: shows the data loss, asks for a confirmation, and promotes the copies of a pod. */
 
-import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { UsageError } from "#lib/errors.ts";
 import { listCompleteCopies } from "#protocol/telemetry/data-losses.ts";
@@ -32,10 +31,8 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
 
 /** Returns the claim's board if that is offline, and a backup has newer data than every copy. */
 export async function findBoardWithNewerBackup(session: ObjectSession, claim: ClaimName): Promise<string | undefined> {
-  const overview = await readOverview(session).catch((error: unknown) =>
-    // The promotion reports what the user may not read.
-    error instanceof UsageError ? undefined : ignoreStatus(httpStatus.forbidden)(error),
-  );
+  // The promotion reads the overview again, and reports a failure.
+  const overview = await readOverview(session).catch(() => undefined);
   const { claims = [] } = overview ?? {};
   const known = claims.find(({ namespace, name }) => namespace === claim.namespace && name === claim.name);
   const [copy] = known?.offlineMs === undefined ? [] : listCompleteCopies(known);

@@ -6,12 +6,11 @@ import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/
 import { find, list, requireReady } from "#api/typed-requests.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { UsageError } from "#lib/errors.ts";
-import { removeOldDirectory, type TransferArchive } from "../contract/archive-transfer.ts";
+import { explainRefusedHold } from "../contract/claim-holds.ts";
 import { readVolumeAndBoard } from "../contract/claim-operations.ts";
 import { findTiedClaims } from "../contract/claim-siblings.ts";
 import { requireReadablePlan } from "../contract/copy-plan.ts";
 import { giveClaimsDirectories } from "../contract/give-directories.ts";
-import { explainRefusedHold } from "../contract/operations/claim-holds.ts";
 import { listDataOfVolume, warnOfFullTrash } from "../contract/trash-space.ts";
 import type { Trashed } from "../contract/volume-report.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
@@ -31,7 +30,6 @@ export async function restoreKeptTogether(
   session: ObjectSession,
   chosen: OnBoard<Trashed>,
   flags: ClaimFlags,
-  transfer: TransferArchive,
 ): Promise<boolean> {
   const namespace = chosen.origin?.namespace;
   const isInPlace = flags.replace && flags.as === undefined && (flags.namespace ?? namespace) === namespace;
@@ -56,7 +54,7 @@ export async function restoreKeptTogether(
     restores.flatMap(({ volume }) => listDataOfVolume(volume)),
   );
   const choices = restores.map(({ claim, from, entry: { board, id } }) => ({ claim, from, board, id }));
-  await giveClaimsDirectories(session, choices, flags, (old, from) => removeOldDirectory(session, old, from, transfer));
+  await giveClaimsDirectories(session, choices, flags);
   for (const { entry, claim } of restores) {
     session.io.out(`The claim ${claim.metadata.name} in the namespace ${namespace} has its data, on ${entry.board}.\n`);
   }

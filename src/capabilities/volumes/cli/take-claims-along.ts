@@ -5,32 +5,24 @@ import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/pers
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { objectPath } from "#api/resource-path.ts";
 import { ownBoardLabel } from "#api/rules/volumes/per-board-claims.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import { find, ignoreNotFound, list } from "#api/typed-requests.ts";
 import { boardLabel } from "#api/volume-names.ts";
 import type { CliContext, FleetConnection } from "#cli/cli-actions.ts";
 import { setSchedulable } from "#cli/objects/cordon-command.ts";
 import { ObjectSession } from "#cli/objects/object-session.ts";
 import { UsageError } from "#lib/errors.ts";
-import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { getCopyPlan } from "../contract/copy-plan.ts";
-import type { OtherData } from "../contract/volume-additions.ts";
 import { runDrain } from "./drain-board.ts";
-import { ignoreForbidden } from "./local-orders.ts";
-import { ProgressPrinter } from "./watch-order.ts";
+import { ProgressPrinter } from "./progress-printer.ts";
 
 /** Throws `UsageError` if a volume would be lost with a connected board. */
-export async function moveClaimsBeforeRemoval(
-  fleet: FleetConnection,
-  board: string,
-  io: CliContext,
-  transfer: TransferArchive,
-  otherData: readonly OtherData[],
-): Promise<void> {
+export async function moveClaimsBeforeRemoval(fleet: FleetConnection, board: string, io: CliContext): Promise<void> {
   const session = await ObjectSession.open(fleet, { ...io, out: io.err }, {});
   const query = { labelSelector: `${boardLabel}=${board}` };
-  const volumes = await list(session, persistentVolumeResource, query).catch(ignoreForbidden);
+  const volumes = await list(session, persistentVolumeResource, query).catch(ignoreStatus(httpStatus.forbidden));
   // Who may not list volumes may not remove a board either, and is told so next.
-  if (volumes === false || volumes.length === 0) return;
+  if (volumes === undefined || volumes.length === 0) return;
   const node = await find(session, nodeResource, board);
   if (node === undefined || !isNodeReady(node)) {
     const own = (await listOwnClaims(session, board)).map(({ spec }) => spec.volumeName);
@@ -44,9 +36,7 @@ export async function moveClaimsBeforeRemoval(
   await setSchedulable(session, board, false);
   const printer = new ProgressPrinter(session.io);
   const choices = { scope: "Volumes", force: false, deleteEmptydirData: false } as const;
-  const ended = await runDrain(session, board, choices, transfer, otherData, (now) =>
-    printer.showDrain({ ...now, left: [] }),
-  );
+  const ended = await runDrain(session, board, choices, (now) => printer.showDrain({ ...now, left: [] }));
   const staying = ended.left.filter(({ type }) => type === "Volume").map(({ message }) => message);
   const obstacles = ended.phase === "Failed" ? [ended.message, ...staying] : staying;
   if (obstacles.length === 0) return;

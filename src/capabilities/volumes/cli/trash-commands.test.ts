@@ -1,11 +1,9 @@
-/**
- * The commands for the trash against a real API without a leader's controllers. Its voter has release 0.8.0, so the
- * commands run their operations themselves. The test answers for the board.
- */
+/** The commands for the trash against a real API, whose leader only carries out operations. The test answers for the board. */
 
-import { beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
 import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
+import { leadOrders, passTime } from "#test/support/capabilities/volumes/leader/moving-fleet.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { createInitialPlan } from "../contract/copy-plan.ts";
 import { serializeClaimMetadata } from "../contract/volume-origin.ts";
@@ -16,6 +14,8 @@ const beginWith = "bramble.io/begin-with";
 const origin = { namespace: "default", claim: "notes" };
 const trashed = { id: "0000000a", name: "pvc-1", origin, reason: "deleted", keepMs: 1 };
 let fleet: TestApi;
+let term: AbortController;
+let answered: string[];
 let backlogOrders: string[];
 
 const patch = (path: string, body: object) => fleet.send("PATCH", path, body, "application/merge-patch+json");
@@ -25,30 +25,35 @@ const report = (content: object) => annotate("/api/v1/nodes/b1", { "bramble.io/v
 beforeEach(async () => {
   fleet = await TestApi.open();
   backlogOrders = [];
+  answered = [];
+  term = new AbortController();
+  leadOrders(fleet, term.signal);
   for (const name of ["b1", "b2"]) {
     await fleet.send("POST", "/api/v1/nodes", { metadata: { name } });
-    const nodeInfo = { kubeletVersion: "v1.34.0+bramble.0.8.0" };
     await patch(`/api/v1/nodes/${name}/status`, {
-      status: { conditions: [{ type: "Ready", status: "True" }], nodeInfo },
+      status: { conditions: [{ type: "Ready", status: "True" }] },
     });
   }
   await report({ trash: [trashed] });
 });
 
-/** The board b1 carries out its orders. */
+afterEach(() => term.abort(new Error("the test has ended")));
+
+/** The board b1 carries out its orders, and those of volumes are then removed. */
 async function answer(): Promise<void> {
+  await passTime(fleet, 500);
   const { annotations } = (await fleet.get("/api/v1/nodes/b1")).body.metadata;
   if (annotations["bramble.io/discard"]?.includes(trashed.id)) await report({});
   if (annotations[beginWith] !== undefined) {
     backlogOrders.push(annotations[beginWith]);
     await report({});
   }
-  const begun = [];
   for (const { metadata } of (await fleet.get(volumes)).body.items) {
     const id = metadata.annotations?.[beginWith];
-    if (id !== undefined) begun.push({ volume: metadata.name, id });
+    if (id === undefined) continue;
+    answered.push(`${metadata.name} ${id}`);
+    await annotate(`${volumes}/${metadata.name}`, { [beginWith]: null });
   }
-  if (begun.length > 0) await report({ begun });
 }
 
 function run(line: string) {
@@ -92,20 +97,7 @@ async function addSibling(board: string): Promise<void> {
   });
 }
 
-it("a restore ends its order, which a leader of 0.6.0 would leave on the volume", async () => {
-  expect(await run("trash restore notes")).toMatchObject({ code: 0 });
-  const [volume] = (await fleet.get(volumes)).body.items;
-  expect(Object.keys(volume.metadata.annotations)).not.toContain(beginWith);
-});
-
-it("a restore makes no claim on a board that has gone back to 0.6.0, which would start it empty", async () => {
-  await patch("/api/v1/nodes/b1/status", { status: { nodeInfo: { kubeletVersion: "v1.34.0+bramble.0.6.0" } } });
-  const { err } = await run("trash restore notes");
-  expect((await fleet.get(claims)).body.items).toEqual([]);
-  expect(err).toContain("bramble upgrade");
-});
-
-it("a restore replaces the data of a volume whose path an earlier release has written", async () => {
+it("a restore replaces the data of a volume that names the whole path of its board's own disk", async () => {
   await addClaim("/var/lib/bramble/volumes/pv");
   expect(await run("trash restore notes --replace")).toMatchObject({ code: 0, err: "" });
 });
@@ -119,11 +111,7 @@ it("a restore of data from before an update returns all claims of that update, a
   for (const name of ["notes", "logs"]) await addClaim(`pv-${name}`, {}, { name, volume: `pv-${name}` });
   await report({ trash: kept });
   expect(await run("trash restore 0000000a --replace")).toMatchObject({ code: 0, err: "" });
-  const { annotations } = (await fleet.get("/api/v1/nodes/b1")).body.metadata;
-  expect(JSON.parse(annotations["bramble.io/volumes"]).begun).toEqual([
-    { volume: "pv-logs", id: "0000000b" },
-    { volume: "pv-notes", id: "0000000a" },
-  ]);
+  expect(answered.sort()).toEqual(["pv-logs 0000000b", "pv-notes 0000000a"]);
 });
 
 it.each(["trash restore notes --replace", "start-empty notes"])(
@@ -183,10 +171,6 @@ it("a restore names the retained volume that has the data, which is neither in t
   expect((await run("trash restore notes")).err).toContain(
     `bramble patch pv pv -p '{"spec": {"claimRef": {"uid": null}}}'`,
   );
-});
-
-it("volume status names the missing rights, where the voters answer that there is no such path", async () => {
-  expect(await run("status")).toMatchObject({ code: 1, err: expect.stringContaining("administrator's rights") });
 });
 
 it("a restore offers the copy in another trash while the volume's board is offline", async () => {
@@ -276,7 +260,7 @@ it("a restore from a file warns if the file would fill the disk", async () => {
       checkVolumeFile: async () => bytes,
       transferArchive: async () => [],
     };
-    return brambleCommand("volume restore notes notes.tar", { actions });
+    return brambleCommand("volume restore notes notes.tar", { actions, meanwhile: answer });
   };
   expect((await restore(500)).err).not.toContain("trash");
   expect(await restore(2_000)).toMatchObject({ code: 0, err: expect.stringContaining("its trash may not keep") });
@@ -289,7 +273,6 @@ it.each(["discard 0000000d", "adopt 0000000d --as other"])(
     await addClaim("pv", {}, { board: "b2" });
     await report({ strays: [{ ...stray, isUsed: true }] });
     expect(await run(line)).toMatchObject({ code: 1, err: expect.stringContaining("a pod uses the directory") });
-    // A board of an earlier release does not report the use.
     await report({ strays: [stray] });
     const pods = "/api/v1/namespaces/default/pods";
     const used = [{ name: "v", persistentVolumeClaim: { claimName: "notes" } }];

@@ -6,7 +6,6 @@ import { type Flags, namespacedCommand, type Open } from "#cli/objects/object-op
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import { UsageError } from "#lib/errors.ts";
-import type { TransferArchive } from "../contract/archive-transfer.ts";
 import { forceText } from "../contract/claim-pods.ts";
 import type { ApplicationRecoveries, OtherData } from "../contract/volume-additions.ts";
 import { type StartEmptyFlags, startEmpty } from "./begin-volume.ts";
@@ -27,7 +26,6 @@ import { restoreKeptTogether } from "./restore-kept-data.ts";
 export function addTrashCommands(
   volume: Command,
   open: Open,
-  transferFor: (flags: Flags) => TransferArchive,
   otherData: readonly OtherData[],
   recoveries: ApplicationRecoveries<ObjectSession>,
 ): void {
@@ -61,8 +59,8 @@ export function addTrashCommands(
       const entry = await findInTrash(session, name, namespace);
       const owner = otherData.find((data) => data.ownsTrashEntry?.(entry));
       if (owner?.restore !== undefined) return owner.restore(session, entry, flags);
-      if (await restoreKeptTogether(session, entry, flags, transferFor(flags))) return;
-      await createClaimFromDirectory(session, entry, flags, transferFor(flags));
+      if (await restoreKeptTogether(session, entry, flags)) return;
+      await createClaimFromDirectory(session, entry, flags);
     });
   withNamespaceFilter(trash.command("empty").description("remove data from the trash permanently"))
     .argument("[ids...]", "IDs from the list; by default all")
@@ -82,7 +80,7 @@ export function addTrashCommands(
     .action(async (id: string, flags: Flags & ClaimFlags) => {
       const session = await open(flags);
       if (flags.as === undefined && (await keepOwnDirectory(session, id))) return;
-      await createClaimFromDirectory(session, findStray(await readStrays(session), id), flags, transferFor(flags));
+      await createClaimFromDirectory(session, findStray(await readStrays(session), id), flags);
     });
   addConnectionOptions(volume.command("discard").description("move a stray directory to the trash"))
     .argument("<id>", "from `bramble volume strays`")

@@ -105,12 +105,7 @@ export function addVolumeCommands(
     .option("--only", "leave the claims of the application's other services on their board", false)
     .option("--force", forceText, false)
     .action(async (claim: string, flags: Flags & MoveFlags) =>
-      moveVolume(
-        await (flags.archive ? open : openShare)(flags),
-        claim,
-        flags,
-        createArchiveTransfer(actions, flags, io),
-      ),
+      moveVolume(await (flags.archive ? open : openShare)(flags), claim, flags),
     );
   namespacedCommand(volume.command("save").description("write a claim's data to a tar file; its pods stop meanwhile"))
     .argument("<claim>", "its name, or app/NAME")
@@ -143,19 +138,19 @@ export function addVolumeCommands(
         createArchiveTransfer(actions, flags, io),
       );
     });
-  namespacedCommand(volume.command("operation").description("watch the restore or save that holds a claim"))
+  namespacedCommand(volume.command("operation").description("watch the move, restore or save of a claim"))
     .argument("<claim>", "its name, or app/NAME")
     .option("--continue", "after a failure halfway: try the rest again", false)
     .option("--undo", "call it off, and give the claims their former data", false)
     .action(async (claim: string, flags: Flags & OperationFlags) =>
-      followClaimOperation(await open(flags), claim, flags),
+      followClaimOperation(await openShare(flags), claim, flags),
     );
   addFilesCommands(volume, open, actions, io);
-  addTrashCommands(volume, open, (flags) => createArchiveTransfer(actions, flags, io), otherData, recoveries);
+  addTrashCommands(volume, open, otherData, recoveries);
   acceptApplicationAsClaim(volume, open);
 }
 
-export function createArchiveTransfer(
+function createArchiveTransfer(
   actions: Pick<VolumeActions, "transferArchive">,
   flags: AdministratorFiles,
   io: CliContext,

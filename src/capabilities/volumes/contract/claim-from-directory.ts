@@ -7,18 +7,17 @@ import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/
 import { collectionPath } from "#api/resource-path.ts";
 import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
 import { annotate, askEveryMs, find, list, type RequestSession } from "#api/typed-requests.ts";
-import { boardLabel, holdAnnotation, localProvisioner, localVolumeFinalizer } from "#api/volume-names.ts";
+import { boardLabel, localProvisioner, localVolumeFinalizer } from "#api/volume-names.ts";
 import { UsageError } from "#lib/errors.ts";
 import { poll } from "#lib/poll.ts";
 import type { Random } from "#lib/random.ts";
 import { sameJson } from "#lib/same-json.ts";
 import type { ClaimName } from "./claim-groups.ts";
+import { type HoldReason, holdEntries, isReturning, readHold, releaseHold } from "./claim-holds.ts";
 import { readVolumeAndBoard } from "./claim-operations.ts";
 import { requireReadablePlan } from "./copy-plan.ts";
 import { ownDiskPath, provisionedName } from "./directory-names.ts";
 import { type DirectoryChoice, waitForVolumeData } from "./give-directories.ts";
-import { releaseHold } from "./operations/claim-holds.ts";
-import { isReturning, readHold } from "./operations/released-holds.ts";
 import { beginWithAnnotation, createdAnnotation, provisionedByAnnotation } from "./volume-names.ts";
 import type { VolumeOrigin } from "./volume-origin.ts";
 import { type LooseDirectory, volumeReportOf } from "./volume-report.ts";
@@ -83,7 +82,7 @@ export async function createClaim(
   namespace: string,
   name: string,
   { id, origin }: PlacedDirectory,
-  hold?: string,
+  hold?: HoldReason,
 ): Promise<PersistentVolumeClaim> {
   if ((await find(session, namespaceResource, namespace)) === undefined) {
     const body = { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } };
@@ -93,7 +92,7 @@ export async function createClaim(
   // Restores labels and annotations only under the old name, as Helm or a manifest does not own a renamed claim.
   const { labels, annotations, dataSource, dataSourceRef } =
     origin?.namespace === namespace && origin.claim === name ? origin : unknownOrigin;
-  const requests = { [beginWithAnnotation]: id, ...(hold !== undefined && { [holdAnnotation]: hold }) };
+  const requests = { [beginWithAnnotation]: id, ...(hold && holdEntries(hold)) };
   const body = {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",

@@ -5,7 +5,7 @@ import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.t
 import { annotate, askEveryMs, type RequestSession, read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
 import { UsageError } from "#lib/errors.ts";
 import { poll } from "#lib/poll.ts";
-import { runOperation, type WantedOperation } from "./operations/run-operation.ts";
+import { runOperation } from "./run-operation.ts";
 import { beginWithAnnotation, emptyStartPrefix, startedEmptyAnnotation } from "./volume-names.ts";
 import { volumeReportOf } from "./volume-report.ts";
 
@@ -23,15 +23,11 @@ export interface DirectoryChoice extends Beginning {
   readonly from: string;
 }
 
-/**
- * Gives claims of one namespace their directories in one operation, so that no pod starts on a mixture. With `removeOld`,
- * a command that stands in for the leader also clears the boards that the volumes leave.
- */
+/** Gives claims of one namespace their directories in one operation, so that no pod starts on a mixture. */
 export async function giveClaimsDirectories(
   session: RequestSession,
   choices: readonly DirectoryChoice[],
   { force, keepsPods = false }: { readonly force: boolean; readonly keepsPods?: boolean },
-  removeOld?: WantedOperation["removeOld"],
 ): Promise<void> {
   await runOperation(session, {
     namespace: choices[0]?.claim.metadata.namespace ?? "default",
@@ -43,7 +39,6 @@ export async function giveClaimsDirectories(
     })),
     force,
     keepsPods,
-    ...(removeOld && { removeOld }),
   });
 }
 

@@ -11,10 +11,9 @@ import {
   prepareReplacement,
   requireNewVolumeName,
 } from "./claim-from-directory.ts";
+import { explainRefusedHold, holdReasons, isReturning, releaseHold } from "./claim-holds.ts";
 import { OptionNeededError } from "./claim-operations.ts";
 import { giveClaimsDirectories } from "./give-directories.ts";
-import { explainRefusedHold, releaseHold } from "./operations/claim-holds.ts";
-import { formatReturnReason, isReturning } from "./operations/released-holds.ts";
 import { type ApplicationName, formatRestoreCommand } from "./restore-command.ts";
 import { listDataOfVolume, listFullTrashWarnings } from "./trash-space.ts";
 import { beginWithAnnotation } from "./volume-names.ts";
@@ -65,7 +64,7 @@ export async function prepareReturn(
     // All claims exist, and are held, before the first has its data. No later apply then creates one of them empty.
     const claims: PersistentVolumeClaim[] = [];
     for (const { namespace, name, present, directory } of additions)
-      claims.push(present ?? (await createClaim(session, namespace, name, directory, formatReturnReason(command))));
+      claims.push(present ?? (await createClaim(session, namespace, name, directory, holdReasons.return(command))));
     // The empty data goes first: a pod that waits for a further claim would otherwise start with it.
     if (replacements.length > 0) await giveClaimsDirectories(session, replacements, { force });
     for (const [index, each] of additions.entries())

@@ -1,8 +1,8 @@
 /**
- * Transfers of PersistentVolumes as tar archives: between two boards, or between a board and a client.
+ * Transfers of PersistentVolumes as tar archives between a board and a client.
  *
- * A client opens a WebSocket at `volumesPath` and the volume's name. `from` and `to` in the query name boards; the
- * client takes the place of the one that is missing. Binary messages carry the archive, and text messages are notes.
+ * A client opens a WebSocket at `volumesPath` and the volume's name. `from` or `to` in the query names the board; the
+ * client is the other end. Binary messages carry the archive, and text messages are notes.
  * With `namespace` in the query, the rights of that namespace's users are enough to read the volume of one of its claims.
  */
 import { z } from "zod";
@@ -15,7 +15,7 @@ const byteCount = z.number().nonnegative();
 export const volumeNoteSchema = z.discriminatedUnion("type", [
   /** The estimated size of the archive, sent before its first bytes. */
   z.object({ type: z.literal("size"), bytes: byteCount }),
-  /** Sent to a client while an archive passes from board to board. */
+  /** Sent to a client while its archive passes to the board. */
   z.object({ type: z.literal("progress"), bytes: byteCount }),
   /** From the sender of an archive, after its last byte. `problems` names files that could not be read. */
   z.object({

@@ -6,6 +6,7 @@ import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.t
 import { typedLocalObjectReferenceSchema, typedObjectReferenceSchema } from "#api/kinds/references.ts";
 import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { holdPurposeAnnotation } from "#api/rules/volumes/hold-purpose.ts";
 import { holdAnnotation } from "#api/volume-names.ts";
 
 /**
@@ -68,7 +69,10 @@ const sourceLengthMax = 800;
 
 /** Whether the annotation describes one binding or one manifest, and would be wrong on another claim. */
 export function isBoundAnnotation(key: string): boolean {
-  return /^(pv|volume|volume\.beta|kubectl)\.kubernetes\.io\//.test(key) || key === holdAnnotation;
+  return (
+    /^(pv|volume|volume\.beta|kubectl)\.kubernetes\.io\//.test(key) ||
+    [holdAnnotation, holdPurposeAnnotation].includes(key)
+  );
 }
 
 /** Builds the value of `claimMetadataAnnotation`, if there is any. Past the limit, long values are left out. */

@@ -17,8 +17,8 @@ import { volumesPath } from "../contract/volume-copy.ts";
 import { asideOfAnnotation } from "../contract/volume-names.ts";
 import { openArchiveTransfer, transferRights } from "./archives/serve-volume-copy.ts";
 import { filesStream } from "./files/files-stream.ts";
-import { guardOrders } from "./moves/guard-orders.ts";
-import { guardOperations } from "./operations/guard-operations.ts";
+import { guardOperations } from "./orders/guard-operations.ts";
+import { guardOrders } from "./orders/guard-orders.ts";
 import { volumeShareRoutes } from "./volume-share.ts";
 import { warnOfFullTrashOnDeletion } from "./warn-of-full-trash.ts";
 

@@ -40,7 +40,7 @@ const orderPatchSchema = z.strictObject({
   spec: z.strictObject({
     move: moveOrderSchema
       .pick({ id: true, to: true, force: true })
-      .extend({ archive: z.enum(["Never", "IfNeeded"]).optional() })
+      .extend({ archive: z.enum(["Never", "IfNeeded"]).optional(), only: z.boolean().nullish() })
       .nullable(),
   }),
 });
@@ -75,8 +75,8 @@ export const volumeShareRoutes: readonly ShareRoute[] = [
       const { uid } = (await readVolume(client, namespace, name)).metadata;
       if (order === undefined)
         return client.mergePatch(persistentVolumeResource, { name }, { metadata: { uid, annotations } });
-      if (order !== null) await requireRightToStopPods(client, identity, namespace, name);
-      const move = order && { ...order, archive: "Never", paused: false, drain: null, by: identity.user };
+      const paused = order !== null && !(await mayStopPods(client, identity, namespace));
+      const move = order && { ...order, archive: "Never", paused, drain: null, by: identity.user };
       return client.mergePatch(persistentVolumeResource, { name }, { metadata: { uid }, spec: { move } });
     },
   },
@@ -102,16 +102,14 @@ export const volumeShareRoutes: readonly ShareRoute[] = [
 ];
 
 /** The route itself needs only the rights to mount claims, but the leader deletes pods for a move. */
-async function requireRightToStopPods(client: ApiClient, identity: Identity, namespace: string, volume: string) {
+async function mayStopPods(client: ApiClient, identity: Identity, namespace: string): Promise<boolean> {
   const review = subjectAccessReviewResource.schema.parse({
     apiVersion: "authorization.k8s.io/v1",
     kind: "SubjectAccessReview",
     metadata: {},
     spec: { ...identity, resourceAttributes: { verb: "delete", resource: "pods", namespace } },
   });
-  if ((await client.create(subjectAccessReviewResource, review)).status?.allowed === true) return;
-  const why = `this order needs the right to delete pods in the namespace ${namespace}`;
-  throw ApiError.forbidden(persistentVolumeResource, volume, why);
+  return (await client.create(subjectAccessReviewResource, review)).status?.allowed === true;
 }
 
 /** The volumes that serve the namespace's claims. */

@@ -9,9 +9,9 @@ import { ephemeralClaimsController } from "./claims/ephemeral-reconcile.ts";
 import { volumesController } from "./claims/volumes-reconcile.ts";
 import { volumeCopiesController } from "./copies/reconcile.ts";
 import { volumeDataController } from "./data/reconcile.ts";
+import { drainsController } from "./drains/reconcile.ts";
 import { earlierWritersPlugin } from "./earlier-writers.ts";
-import { drainsController, movesController } from "./moves/reconcile.ts";
-import { claimOperationsController } from "./operations/reconcile.ts";
+import { claimOperationsController } from "./orders/reconcile.ts";
 import { splitClaimsController } from "./split/reconcile.ts";
 
 export function volumesLeader<Backups extends ApiObject, Standby extends ApiObject>(
@@ -26,9 +26,8 @@ export function volumesLeader<Backups extends ApiObject, Standby extends ApiObje
       volumeDataController(context, backups),
       splitClaimsController(context),
       volumeCopiesController(context, standbys),
-      movesController(context, context.boardStreams),
       claimOperationsController(context, context.boardStreams),
-      drainsController(context, context.boardStreams, otherData),
+      drainsController(context, otherData),
     ],
     scheduling: earlierWritersPlugin(context),
   };

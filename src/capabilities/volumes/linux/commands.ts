@@ -7,7 +7,7 @@ import { formatDataLossTable } from "../cli/claim-losses.ts";
 import { addDrainCommand } from "../cli/drain-command.ts";
 import { deleteOwnClaims, moveClaimsBeforeRemoval } from "../cli/take-claims-along.ts";
 import type { VolumeActions } from "../cli/volume-actions.ts";
-import { addVolumeCommands, createArchiveTransfer } from "../cli/volume-commands.ts";
+import { addVolumeCommands } from "../cli/volume-commands.ts";
 import { warnBeforeDeletingObjects } from "../contract/trash-space.ts";
 import type { ApplicationRecoveries, OtherData } from "../contract/volume-additions.ts";
 
@@ -32,7 +32,7 @@ export function volumeCommands(
     },
     extend: (actions, io) => ({
       commands: {
-        afterUncordon: (program) => addDrainCommand(program, actions, io, otherData),
+        afterUncordon: (program) => addDrainCommand(program, actions, io),
         afterExec: (program) => addVolumeCommands(program, actions, io, otherData, recoveries),
       },
       beforeBoardRemoval: {
@@ -41,8 +41,7 @@ export function volumeCommands(
           "disconnect the board at once, and keep its claims for a board of the same name",
         ).default(false),
         async run({ fleet, board }, flags) {
-          if (!keepsClaims(flags))
-            await moveClaimsBeforeRemoval(fleet, board, io, createArchiveTransfer(actions, flags, io), otherData);
+          if (!keepsClaims(flags)) await moveClaimsBeforeRemoval(fleet, board, io);
         },
       },
       async afterBoardRemoval({ fleet, board }, flags) {

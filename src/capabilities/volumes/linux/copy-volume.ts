@@ -36,16 +36,8 @@ export async function transferArchive(
       onNote,
       signal,
     );
-  if (file !== undefined && boards.from !== undefined) return saveToFile(file, ask, progress, confirm);
-  if (file !== undefined) {
-    await restoreFromFile(file, ask, progress, confirm);
-    return [];
-  }
-  let size = 0;
-  await ask({}, (note) => {
-    if (note.type === "size") size = note.bytes;
-    if (note.type === "progress") progress(note.bytes, size);
-  });
+  if (boards.from !== undefined) return saveToFile(file, ask, progress, confirm);
+  await restoreFromFile(file, ask, progress, confirm);
   return [];
 }
 

@@ -4,7 +4,7 @@ import type { KubeconfigUser } from "#platform/host/clients/read-kubeconfig.ts";
 import { openVoterSocket } from "#platform/host/clients/voter-socket.ts";
 import { type NoteOf, type VolumeNote, volumeNoteSchema, volumesPath } from "../contract/volume-copy.ts";
 
-/** The client's end of a transfer. A transfer between boards has neither field. */
+/** The client's end of a transfer. */
 export interface ClientEnds {
   /** Receives the archive, one chunk at a time. */
   readonly write?: (bytes: Buffer) => Promise<void>;

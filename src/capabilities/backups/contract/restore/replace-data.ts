@@ -19,7 +19,7 @@ import { boardLabel, holdAnnotation, selectedNodeAnnotation } from "#api/volume-
 import { OptionNeededError, readVolumeOf, type VolumeFlags } from "#capabilities/volumes/contract/claim-operations.ts";
 import { checkPods, listPodsUsingClaims } from "#capabilities/volumes/contract/claim-pods.ts";
 import { requireNoTakeoverOn, requireReadablePlan } from "#capabilities/volumes/contract/copy-plan.ts";
-import { runOperation } from "#capabilities/volumes/contract/operations/run-operation.ts";
+import { runOperation } from "#capabilities/volumes/contract/run-operation.ts";
 import { restoredAnnotation, restoreFailureAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { UsageError } from "#lib/errors.ts";
 import { poll } from "#lib/poll.ts";

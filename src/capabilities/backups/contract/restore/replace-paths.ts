@@ -15,7 +15,7 @@ import {
 } from "#api/typed-requests.ts";
 import { requireMovable, type VolumeFlags } from "#capabilities/volumes/contract/claim-operations.ts";
 import { type BoardPath, findPodsMountingPath } from "#capabilities/volumes/contract/host-paths.ts";
-import { UnknownOutcomeError } from "#capabilities/volumes/contract/operations/follow-operation.ts";
+import { UnknownOutcomeError } from "#capabilities/volumes/contract/run-operation.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { isWithin } from "#lib/is-within.ts";
 import { poll } from "#lib/poll.ts";

@@ -15,7 +15,7 @@ import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import { createUnlessExists, find, list, type RequestSession, retryUntilVoterAnswers } from "#api/typed-requests.ts";
 import type { ClaimName } from "#capabilities/volumes/contract/claim-groups.ts";
 import { findManualVolumePaths } from "#capabilities/volumes/contract/host-paths.ts";
-import { UnknownOutcomeError } from "#capabilities/volumes/contract/operations/follow-operation.ts";
+import { UnknownOutcomeError } from "#capabilities/volumes/contract/run-operation.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { backupObjectsPath } from "../backup-catalogue.ts";
 import { parsePathKey } from "../path-key.ts";

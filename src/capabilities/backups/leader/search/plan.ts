@@ -6,6 +6,7 @@ import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.t
 import { isReservedFor } from "#api/rules/volumes/matching-volume.ts";
 import { ownBoardOf } from "#api/rules/volumes/per-board-claims.ts";
 import { boardLabel, holdAnnotation } from "#api/volume-names.ts";
+import { readHold, searchOwner } from "#capabilities/volumes/contract/claim-holds.ts";
 import { getCopyPlan } from "#capabilities/volumes/contract/copy-plan.ts";
 import { readCopyReports } from "#capabilities/volumes/contract/copy-report.ts";
 import {
@@ -14,8 +15,6 @@ import {
   quoteCommandToUse,
 } from "#capabilities/volumes/contract/data-instances.ts";
 import { provisionedVolumeName } from "#capabilities/volumes/contract/local-volume.ts";
-import { searchOwner } from "#capabilities/volumes/contract/operations/claim-holds.ts";
-import { readHold } from "#capabilities/volumes/contract/operations/released-holds.ts";
 import { isAhead, mayReplace, parsePosition, supersedes } from "#capabilities/volumes/contract/position.ts";
 import { hadDirectory } from "#capabilities/volumes/contract/volume-creation.ts";
 import { beginWithAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
@@ -66,7 +65,7 @@ export function planSearch(all: SearchFacts): SearchStep {
   // A person's restore has taken the hold over, and gives it back if it fails.
   if (hold?.owner !== undefined && hold.owner.id !== searchOwner.id) return { step: "wait" };
   // The claim is released, or a person has chosen its data.
-  if (request?.unlessNewer === undefined && hold?.purpose.type !== "search") return { step: "removeCondition" };
+  if (request?.unlessNewer === undefined && hold?.purpose?.type !== "search") return { step: "removeCondition" };
   // Until the claim is bound, the scheduler could place its pods away from its volume.
   if (volume !== undefined && claim.status.phase !== "Bound") return awaitBinding(facts, volume);
   if (volume?.metadata.annotations?.[beginWithAnnotation] !== undefined) return { step: "release" };

@@ -11,10 +11,10 @@ import { storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
 import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
 import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "#api/volume-names.ts";
+import { buildHoldPatch } from "#capabilities/volumes/contract/claim-holds.ts";
 import { copyPlanAnnotation, copyPlanOrder, createInitialPlan } from "#capabilities/volumes/contract/copy-plan.ts";
 import { type DataInstance, quoteCommandToUse } from "#capabilities/volumes/contract/data-instances.ts";
 import { buildLocalVolume, provisionedVolumeName } from "#capabilities/volumes/contract/local-volume.ts";
-import { buildHoldPatch } from "#capabilities/volumes/contract/operations/claim-holds.ts";
 import { findSearchOrder } from "#capabilities/volumes/contract/search-order.ts";
 import {
   beginWithAnnotation,

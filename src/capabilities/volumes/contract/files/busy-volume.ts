@@ -1,11 +1,10 @@
 /** When a volume's files may not be changed. The voter asks with the fleet's state, and the board with its slice. */
 import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
-import { isMoveUnderWay } from "#api/kinds/volume-move.ts";
+import { isMoveUnderWay, isStatusOf } from "#api/kinds/volume-move.ts";
 import { holdAnnotation } from "#api/volume-names.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { getCopyPlan, hasUnreadablePlan, unreadablePlanText } from "../copy-plan.ts";
-import { isStatusOf } from "../moves/plan-move.ts";
 
 /** Returns the cause and the remedy; undefined if the files may be changed. */
 export function explainBusyVolume(

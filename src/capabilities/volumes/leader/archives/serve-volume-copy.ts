@@ -1,4 +1,4 @@
-/** Transfers a volume's archive between boards, or between a board and the client (`contract/volume-copy.ts`). */
+/** Transfers a volume's archive between a board and the client (`contract/volume-copy.ts`). */
 
 import { ApiError } from "#api/api-error.ts";
 import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
@@ -38,19 +38,17 @@ export async function openArchiveTransfer(
     throw ApiError.badRequest(`persistentvolume "${name}" is not a directory of one board: copy its data yourself`);
   }
   const volume = { volume: name, path: spec.local.path };
-  const [from, to, remove] = ["from", "to", "remove"].map((key) => query.get(key) ?? undefined);
-  if ((from ?? to ?? remove) === undefined) throw ApiError.badRequest("name a board in from, to or remove");
+  const [from, to] = ["from", "to"].map((key) => query.get(key) ?? undefined);
+  if ((from === undefined) === (to === undefined)) throw ApiError.badRequest("name one board, in from or in to");
   let source: ArchiveSource | undefined;
   let sink: ArchiveSink | undefined;
   try {
-    if (remove !== undefined) (await boards.open(remove, { type: "volumeRemove", ...volume }, signal)).close();
     const [partial, live] = ["partial", "live"].map((key) => query.get(key) === "true");
     const how = { partial: partial === true, live: live === true };
     if (from !== undefined) source = await openBoardSource(boards, from, { ...volume, ...how }, signal);
-    const sizeBytes = source?.sizeBytes ?? (Number(query.get("bytes")) || 0);
+    const sizeBytes = Number(query.get("bytes")) || 0;
     if (to !== undefined) sink = await openBoardSink(boards, to, { ...volume, sizeBytes }, signal);
   } catch (thrown) {
-    source?.close();
     throw toApiError(thrown);
   }
   return async () => {
@@ -78,7 +76,7 @@ async function requireOwnVolumeRead(
   if (claimRef?.namespace !== namespace) throw foreignVolumeError(name, namespace);
   const claim = await objects.get(persistentVolumeClaimResource, { namespace, name: claimRef.name ?? "" }, signal);
   if (!servesAnyClaim(volume, [claim])) throw foreignVolumeError(name, namespace);
-  if (query.get("from") === labels?.[boardLabel] && !query.has("to") && !query.has("remove")) return;
+  if (query.get("from") === labels?.[boardLabel] && !query.has("to")) return;
   throw ApiError.forbidden(persistentVolumeResource, name, "writing an archive needs the ClusterRole cluster-admin");
 }
 
@@ -90,14 +88,12 @@ async function serveTransfer(
 ): Promise<void> {
   try {
     if (from !== undefined) await client.sendNote({ type: "size", bytes: from.sizeBytes });
-    if ((from ?? to) !== undefined) {
-      let saidMs = clock.monotonicMs();
-      await pipeArchive(from ?? client.source(0), to ?? client.sink(), async (bytes) => {
-        if (to === undefined || clock.monotonicMs() - saidMs < progressMs) return;
-        saidMs = clock.monotonicMs();
-        await client.sendNote({ type: "progress", bytes });
-      });
-    }
+    let saidMs = clock.monotonicMs();
+    await pipeArchive(from ?? client.source(0), to ?? client.sink(), async (bytes) => {
+      if (to === undefined || clock.monotonicMs() - saidMs < progressMs) return;
+      saidMs = clock.monotonicMs();
+      await client.sendNote({ type: "progress", bytes });
+    });
     await client.sendNote({ type: "done" });
   } catch (thrown) {
     await client.sendNote({ type: "failed", message: messageOf(thrown) }).catch(() => {});

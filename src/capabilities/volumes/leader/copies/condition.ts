@@ -217,7 +217,10 @@ function keeperProblemCondition(facts: CopyFacts, plan: CopyPlan, keeper: string
       `${stale === undefined ? "" : `${stale}; `}copying to ${keeper} fails: ${failure}`,
     );
   if (stale !== undefined)
-    return falseCondition("Stale", facts.hold === undefined ? stale : `${stale}; the claim is held (${facts.hold})`);
+    return falseCondition(
+      "Stale",
+      facts.hold === undefined ? stale : `${stale}; the claim is held (${facts.hold.text})`,
+    );
   if (copy?.epoch === plan.epoch) return undefined;
   const silent = [plan.source, keeper].find((board) => facts.boards.get(board)?.report === undefined);
   return falseCondition("Copying", silent ? `waiting for ${silent} to report` : `copying to ${keeper}`);

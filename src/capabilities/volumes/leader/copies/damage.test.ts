@@ -1,9 +1,9 @@
 /** Moves and promotions, with what the keepers have found. The volume is on `a`, and `b` and `c` keep copies. */
 
 import { describe, expect, it } from "vitest";
+import { holdReasons } from "../../contract/claim-holds.ts";
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import type { ReportedCopy } from "../../contract/copy-report.ts";
-import { formatMoveReason } from "../../contract/operations/released-holds.ts";
 import { computeCopiedCondition } from "./condition.ts";
 import type { CopyBoard, CopyFacts } from "./facts.ts";
 import { planCopies } from "./plan.ts";
@@ -48,7 +48,7 @@ function decide({ b, c, awayMs, plan, asked }: Scene) {
 describe("a move to b", () => {
   const scene = {
     plan: { stage: "lastPass", moveTo: "b" },
-    asked: { moveTo: "b", hold: formatMoveReason("b") },
+    asked: { moveTo: "b", hold: holdReasons.move("b") },
   } as const;
   const verified = { round: 1, verified: ["move"] };
 

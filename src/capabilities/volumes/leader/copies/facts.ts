@@ -1,5 +1,6 @@
 /** One volume and its boards, as the planners of copies see them. */
 
+import type { HoldReason } from "../../contract/claim-holds.ts";
 import { type CopyPlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
 import type { CopyReport } from "../../contract/copy-report.ts";
 import type { CopySettings } from "../../contract/copy-settings.ts";
@@ -40,8 +41,8 @@ export interface CopyFacts {
   readonly instances?: readonly DataInstance[];
   /** The volume's board reports that its directory lacks the newest data. */
   readonly isBehind?: boolean;
-  /** Why the claim's pods are blocked, from the annotation `bramble.io/copying`. */
-  readonly hold: string | undefined;
+  /** Why the claim's pods are blocked. */
+  readonly hold: HoldReason | undefined;
   /** The board to which a user has asked to move the volume. */
   readonly moveTo: string | undefined;
   /** The ID of the move that is under way. */

@@ -12,14 +12,14 @@ import { claimsOfPod } from "#api/pod-claims.ts";
 import type { ClaimTies } from "#api/rules/applications/claim-ties.ts";
 import { storageClassNamed } from "#api/rules/volumes/storage-class-name.ts";
 import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
-import { boardLabel, holdAnnotation } from "#api/volume-names.ts";
+import { boardLabel } from "#api/volume-names.ts";
 import { findNeededClaimNames } from "../../contract/claim-groups.ts";
+import { type HoldReason, holdReasons, readHold } from "../../contract/claim-holds.ts";
 import { getCopyPlan } from "../../contract/copy-plan.ts";
 import { hasUnreadableReport, readCopyReports } from "../../contract/copy-report.ts";
 import { effectiveCopySettings } from "../../contract/copy-settings.ts";
 import { listDataInstances } from "../../contract/data-instances.ts";
 import { findAsideClaims } from "../../contract/lost-data.ts";
-import { formatMoveReason } from "../../contract/operations/released-holds.ts";
 import { canRunPodsOn, isMetered, rankSuitableBoards } from "../../contract/suited-boards.ts";
 import type { StandbyRoles } from "../../contract/volume-additions.ts";
 import {
@@ -127,7 +127,7 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
     asides: findAsideClaims(volume, fleet.volumes),
     instances: listDataInstances({ ...fleet, claim: { namespace, name: claimName }, volumeName: name }),
     isBehind: reported?.behind !== undefined,
-    hold: claim === undefined ? findHoldWithoutClaim(volume) : claim.metadata.annotations?.[holdAnnotation],
+    hold: claim === undefined ? findHoldWithoutClaim(volume) : readHold(claim),
     moveTo: annotations?.[moveToAnnotation],
     moveId: findMoveId(name, fleet.volumes),
     moveWith: annotations?.[moveWithAnnotation]?.split(","),
@@ -151,7 +151,7 @@ function findMoveId(volume: string, volumes: readonly PersistentVolume[]): strin
 }
 
 /** A volume without a claim has no pods to stop, so its move needs no annotation before the last pass. */
-function findHoldWithoutClaim({ status: { move } }: PersistentVolume): string | undefined {
+function findHoldWithoutClaim({ status: { move } }: PersistentVolume): HoldReason | undefined {
   const isClaimless = move?.volumes.every(({ claim }) => claim === undefined);
-  return isClaimless && move?.phase === "Sending" ? formatMoveReason(move.to) : undefined;
+  return isClaimless && move?.phase === "Sending" ? holdReasons.move(move.to) : undefined;
 }

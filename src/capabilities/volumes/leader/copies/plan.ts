@@ -8,7 +8,6 @@ import { formatTime } from "#api/meta/time.ts";
 import { unreachable } from "#lib/assert.ts";
 import { type CopyPlan, createInitialPlan, type FormerBoard, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forMove, isVerified } from "../../contract/copy-verification.ts";
-import { isMoveReason } from "../../contract/operations/released-holds.ts";
 import {
   assertPossible,
   type CopyingState,
@@ -297,7 +296,8 @@ function refuseMove(facts: CopyFacts, plan: CopyPlan, message: string): CopyStep
 /** Whether the claim is held for the move, its pods have stopped, and its source is available. */
 function isStoppedForMove(member: Member, to: string): boolean {
   const { moveTo, hold, usedOn, plan } = member;
-  return moveTo === to && isMoveReason(hold, to) && usedOn.length === 0 && isSourceAvailable(member, plan);
+  const isHeld = hold?.purpose?.type === "move" && hold.purpose.to === to;
+  return moveTo === to && isHeld && usedOn.length === 0 && isSourceAvailable(member, plan);
 }
 
 /** Whether that board has received and verified the last pass. */

@@ -30,7 +30,7 @@ export type Candidates = { readonly boards: readonly string[]; readonly obstacle
 
 export function findPromotionCandidates(facts: CopyFacts, plan: CopyPlan): Candidates {
   const own = { ...facts, plan };
-  if (facts.hold !== undefined) return { boards: [], obstacle: `the claim is held (${facts.hold})` };
+  if (facts.hold !== undefined) return { boards: [], obstacle: `the claim is held (${facts.hold.text})` };
   const requested = findRequestedBoard(own);
   return requested === undefined ? findAutomaticCandidates(own) : checkRequestedCandidate(own, requested);
 }
@@ -54,7 +54,10 @@ function checkRequestedCandidate(own: Member, board: string): Candidates {
     if (damage !== undefined)
       return { boards: [], obstacle: `${copy} is damaged (${damage}). To take it as it is, use --force` };
     if (member.hold !== undefined)
-      return { boards: [], obstacle: `${member.claim}, a claim of the same application, is held (${member.hold})` };
+      return {
+        boards: [],
+        obstacle: `${member.claim}, a claim of the same application, is held (${member.hold.text})`,
+      };
   }
   return { boards: [board] };
 }

@@ -11,8 +11,8 @@ import { type CopyReport, serializeCopyReports } from "#capabilities/volumes/con
 import { verificationRequests } from "#capabilities/volumes/contract/copy-verification.ts";
 import { copyReportsAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { volumeCopiesController } from "#capabilities/volumes/leader/copies/reconcile.ts";
-import { drainsController, movesController } from "#capabilities/volumes/leader/moves/reconcile.ts";
-import { claimOperationsController } from "#capabilities/volumes/leader/operations/reconcile.ts";
+import { drainsController } from "#capabilities/volumes/leader/drains/reconcile.ts";
+import { claimOperationsController } from "#capabilities/volumes/leader/orders/reconcile.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { SharedInformers } from "#client/shared-informers.ts";
 import { runControllers } from "#controllers/start-controllers.ts";
@@ -30,18 +30,27 @@ export const volumesPath = "/api/v1/persistentvolumes";
 const boards = ["b1", "b2"];
 const noStreams: BoardStreams = { open: () => Promise.reject(new Error("this fleet sends no archives")) };
 
-/** Starts the controllers of drains, moves, operations and copies, until the signal aborts. */
-export function leadMoves(api: TestApi, signal: AbortSignal, streams: BoardStreams = noStreams): void {
+function openContext(api: TestApi) {
   const environment = { clock: api.clock, random: seededRandom(1), log: silentLogger };
   const client = new ApiClient(api.api.asTransport(administrator));
-  const context = { ...environment, client, informers: new SharedInformers(client, environment) };
+  return { ...environment, client, informers: new SharedInformers(client, environment) };
+}
+
+/** Starts the controllers of drains, moves and operations, until the signal aborts. Nobody plans copies. */
+export function leadOrders(api: TestApi, signal: AbortSignal, streams: BoardStreams = noStreams): void {
+  const context = openContext(api);
   const controllers = [
-    volumeCopiesController(context, volumeAdditions.standbys),
-    movesController(context, streams),
     claimOperationsController(context, streams),
-    drainsController(context, streams, volumeAdditions.otherData),
+    drainsController(context, volumeAdditions.otherData),
   ];
   void runControllers(context, controllers, signal);
+}
+
+/** Like `leadOrders`, with the controller of copies. */
+export function leadMoves(api: TestApi, signal: AbortSignal, streams: BoardStreams = noStreams): void {
+  leadOrders(api, signal, streams);
+  const context = openContext(api);
+  void runControllers(context, [volumeCopiesController(context, volumeAdditions.standbys)], signal);
 }
 
 /** Advances the virtual clock in small steps, and lets the controllers work after each. */
