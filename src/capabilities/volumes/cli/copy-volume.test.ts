@@ -59,7 +59,7 @@ const openEmptyArchive: BoardStreams["open"] = async (board, request) => {
         yield encodeNote({ type: "received", ...sum });
       } else if (channel === 2) yield* [encodeNote({ type: "size", bytes: 0 }), encodeNote({ type: "whole", ...sum })];
     },
-    ended: Promise.resolve({ type: "done" }),
+    ended: Promise.resolve({ type: "closed" }),
     write: async () => {},
     finish() {},
     resize() {},
