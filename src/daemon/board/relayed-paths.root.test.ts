@@ -117,7 +117,7 @@ class TestFleet {
 
 const eventually = (check: () => Promise<unknown>, timeout: number) => vi.waitFor(check, { timeout, interval: 50 });
 
-it("boards behind different routers reach each other through a voter, and all others directly", {
+it("boards in different networks reach each other through a voter, and all others directly", {
   timeout: 300_000,
 }, async () => {
   const outside = await TestLan.start((end) => ending.push(end));
@@ -157,7 +157,9 @@ it("boards behind different routers reach each other through a voter, and all ot
     const relayed = (await Promise.all(paths)).map((peers) =>
       peers.flatMap(({ node, via }) => (via === undefined ? [] : [`${node} via ${via}`])),
     );
-    expect(relayed).toEqual([[], [], [], ["b5 via b1"], ["b4 via b1"]]);
+    const viaVoter = (...nodes: string[]) => nodes.map((node) => `${node} via b1`);
+    const toHomes = viaVoter("b4", "b5");
+    expect(relayed).toEqual([[], toHomes, toHomes, viaVoter("b2", "b3", "b5"), viaVoter("b2", "b3", "b4")]);
   };
   // A board changes its tunnel first, then its routes and rules, and the list last.
   await eventually(relaysAreListed, 20_000);
