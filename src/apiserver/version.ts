@@ -4,7 +4,7 @@
 const kubernetesMinor = 34;
 
 export interface BuildInfo {
-  /** The Bramble release, such as `0.1.0`. */
+  /** The Bramble release, such as `1.2.0`. */
   readonly version: string;
   readonly gitCommit?: string | undefined;
   /** The build time, in RFC 3339 format. */

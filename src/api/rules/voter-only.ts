@@ -14,7 +14,7 @@ export interface VoterOnly {
   readonly voterId: string;
   /** The machine's version of Bramble. */
   readonly version: string;
-  /** The names of its features. Earlier releases record none. */
+  /** The names of its features. */
   readonly features?: readonly string[] | undefined;
   readonly health: readonly HealthRow[];
 }
