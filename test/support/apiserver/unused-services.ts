@@ -3,6 +3,12 @@ import { ApiError } from "#api/api-error.ts";
 import type { ApiServices } from "#apiserver/http/serve-http.ts";
 import { MetricRegistry } from "#lib/metrics.ts";
 import { BoardStreamError } from "#protocol/board-stream.ts";
+import { certificatesPath } from "#protocol/certificates-exchange.ts";
+import { boardListPath } from "#protocol/telemetry/board-list.ts";
+
+/** Commands and pages do without these lists if they are refused. */
+const refusedPaths: readonly string[] = [boardListPath, certificatesPath];
+const refusal = ApiError.forbidden({ group: "", plural: "" }, "", "this voter keeps no such list");
 
 export function unusedServices(): Pick<ApiServices, "boardStreams" | "metrics" | "operations" | "telemetry"> {
   return {
@@ -12,7 +18,7 @@ export function unusedServices(): Pick<ApiServices, "boardStreams" | "metrics" |
       renew: () => Promise.reject(ApiError.noSuchPath()),
       renewAdministrator: () => Promise.reject(ApiError.noSuchPath()),
       share: () => Promise.reject(ApiError.noSuchPath()),
-      answer: () => Promise.reject(ApiError.noSuchPath()),
+      answer: ({ path }) => Promise.reject(refusedPaths.includes(path) ? refusal : ApiError.noSuchPath()),
     },
     telemetry: { connections: { connect: () => false }, isOwnHost: () => true },
   };
