@@ -5,11 +5,13 @@
 export class PacketMeter {
   /** Maximum size of a packet behind its fixed header. May be raised once the client is known. */
   bodyBytesMax: number;
+  /** The sizes of the current or last packet's fixed header, and of what follows it. */
+  headerBytes = 0;
+  bodyBytes = 0;
   #state: "type" | "length" | "body" = "type";
   #bytesLeft = 0;
-  #multiplier = 1;
 
-  constructor(bodyBytesMax: number) {
+  constructor(bodyBytesMax = Number.POSITIVE_INFINITY) {
     this.bodyBytesMax = bodyBytesMax;
   }
 
@@ -20,35 +22,41 @@ export class PacketMeter {
 
   /** Reads the next bytes of the stream. Returns false once a packet is too long. */
   accept(chunk: Uint8Array): boolean {
-    let position = 0;
-    while (position < chunk.length) {
+    let position: number | undefined = 0;
+    while (position !== undefined && position < chunk.length) position = this.acceptPacket(chunk, position);
+    return position !== undefined;
+  }
+
+  /** Reads no further than the end of a packet. Returns the position reached; undefined if the packet is too long. */
+  acceptPacket(chunk: Uint8Array, from = 0): number | undefined {
+    let position = from;
+    do {
       if (this.#state === "body") {
         const taken = Math.min(this.#bytesLeft, chunk.length - position);
         this.#bytesLeft -= taken;
-        position += taken;
         if (this.#bytesLeft === 0) this.#state = "type";
-        continue;
+        return position + taken;
       }
-      const byte = chunk[position] ?? 0;
-      position += 1;
       if (this.#state === "type") this.#beginLength();
-      else if (!this.#takeLengthByte(byte)) return false;
-    }
-    return true;
+      else if (!this.#takeLengthByte(chunk[position] ?? 0)) return undefined;
+      position += 1;
+    } while (position < chunk.length && !this.isBetweenPackets);
+    return position;
   }
 
   #beginLength(): void {
     this.#state = "length";
     this.#bytesLeft = 0;
-    this.#multiplier = 1;
+    this.headerBytes = 1;
   }
 
   /** Decodes one length byte: seven bits each, lowest first. The top bit means that another byte follows. */
   #takeLengthByte(byte: number): boolean {
-    this.#bytesLeft += (byte & 0x7f) * this.#multiplier;
-    this.#multiplier *= 128;
+    this.#bytesLeft += (byte & 0x7f) * 128 ** (this.headerBytes - 1);
+    this.headerBytes += 1;
     if (this.#bytesLeft > this.bodyBytesMax) return false;
-    if ((byte & 0x80) !== 0) return this.#multiplier <= 128 ** 3;
+    if ((byte & 0x80) !== 0) return this.headerBytes < 5;
+    this.bodyBytes = this.#bytesLeft;
     this.#state = this.#bytesLeft === 0 ? "type" : "body";
     return true;
   }

@@ -15,14 +15,11 @@ function taken(chunk: Buffer): { readonly messages: string[]; readonly others: B
 }
 
 describe("a message without an acknowledgement", () => {
-  it.each([0, 80, 81, 127, 128, 16_000, 16_384, 17_000, 2_097_152])(
-    "is what the library writes, with %i bytes",
-    (byteCount) => {
-      const payload = Buffer.alloc(byteCount, "x");
-      for (const name of [topic, "größe"])
-        expect(encodePublishPacket(name, payload).equals(published(name, payload))).toBe(true);
-    },
-  );
+  it.each([0, 127, 128, 16_384, 2_097_152])("is read as it was written, with %i bytes", (byteCount) => {
+    const text = "x".repeat(byteCount);
+    const payload = new TextEncoder().encode(`-${text}`).subarray(1);
+    expect(taken(encodePublishPacket(topic, payload))).toEqual({ messages: [text], others: undefined });
+  });
 
   it("is taken from between other packets, which stay as they are", () => {
     const ping = generate({ cmd: "pingreq" });

@@ -2,6 +2,7 @@
  * Splits a broker's bytes into MQTT packets. Of a packet that is too long it keeps the beginning. That has the packet's
  * id, so it can be acknowledged; otherwise a lasting session would bring it again on each connection.
  */
+import { PacketMeter } from "#platform/mqtt/packet-meter.ts";
 
 export interface RawPacket {
   /** The type and the flags. */
@@ -13,61 +14,40 @@ export interface RawPacket {
 
 /** Enough for the longest topic and an id. */
 const keptBytes = 66 * 1024;
-const lengthBytesMax = 4;
 
 export class PacketSplitter {
-  readonly #packetBytesMax: number;
-  #chunks: Buffer[] = [];
-  #bufferedBytes = 0;
-  #neededBytes = 2;
-  #bytesToSkip = 0;
+  readonly #bodyBytesMax: number;
+  readonly #meter = new PacketMeter();
+  /** Undefined while the rest of a packet that is too long is skipped. */
+  #pieces: Buffer[] | undefined = [];
+  #bytesRead = 0;
 
-  constructor(packetBytesMax: number) {
-    this.#packetBytesMax = Math.max(packetBytesMax, keptBytes);
+  constructor(bodyBytesMax: number) {
+    this.#bodyBytesMax = Math.max(bodyBytesMax, keptBytes);
   }
 
   /** Returns the packets that this chunk completes. Throws if the bytes are not MQTT. */
-  split(chunk: Buffer): RawPacket[] {
-    const fresh = this.#skip(chunk);
-    if (fresh.length === 0) return [];
-    this.#chunks.push(fresh);
-    this.#bufferedBytes += fresh.length;
-    if (this.#bufferedBytes < this.#neededBytes) return [];
-    let rest = this.#chunks.length === 1 ? fresh : Buffer.concat(this.#chunks);
-    const packets: RawPacket[] = [];
-    for (;;) {
-      const header = readFixedHeader(rest);
-      const isTooLong = header !== undefined && header.end > this.#packetBytesMax;
-      this.#neededBytes = header === undefined ? rest.length + 1 : isTooLong ? keptBytes : header.end;
-      if (header === undefined || rest.length < this.#neededBytes) break;
-      const bytes = rest.subarray(0, this.#neededBytes);
-      packets.push({
+  *split(chunk: Buffer): Generator<RawPacket> {
+    const meter = this.#meter;
+    for (let at = 0; at < chunk.length;) {
+      if (meter.isBetweenPackets) {
+        this.#pieces = [];
+        this.#bytesRead = 0;
+      }
+      const end = meter.acceptPacket(chunk, at);
+      if (end === undefined) throw new Error("a packet has an invalid length");
+      this.#pieces?.push(chunk.subarray(at, end));
+      this.#bytesRead += end - at;
+      at = end;
+      const isTooLong = this.#bytesRead >= keptBytes && meter.bodyBytes > this.#bodyBytesMax;
+      if (this.#pieces === undefined || !(isTooLong || meter.isBetweenPackets)) continue;
+      const bytes = Buffer.concat(this.#pieces);
+      this.#pieces = undefined;
+      yield {
         firstByte: bytes.readUInt8(0),
-        body: bytes.subarray(header.bodyAt),
+        body: bytes.subarray(meter.headerBytes),
         bytes: isTooLong ? undefined : bytes,
-      });
-      this.#bytesToSkip = header.end;
-      rest = this.#skip(rest);
+      };
     }
-    this.#chunks = rest.length === 0 ? [] : [rest];
-    this.#bufferedBytes = rest.length;
-    return packets;
   }
-
-  #skip(bytes: Buffer): Buffer {
-    const skipped = Math.min(this.#bytesToSkip, bytes.length);
-    this.#bytesToSkip -= skipped;
-    return bytes.subarray(skipped);
-  }
-}
-
-function readFixedHeader(bytes: Buffer): { readonly bodyAt: number; readonly end: number } | undefined {
-  let bodyBytes = 0;
-  for (let place = 0; place < lengthBytesMax; place += 1) {
-    const byte = bytes[1 + place];
-    if (byte === undefined) return undefined;
-    bodyBytes += (byte & 0x7f) * 0x80 ** place;
-    if (byte < 0x80) return { bodyAt: 2 + place, end: 2 + place + bodyBytes };
-  }
-  throw new Error("a packet has an invalid length");
 }
