@@ -45,7 +45,7 @@ export class MqttVoterTransport implements VoterTransport {
   }
 
   async probe(id: VoterId): Promise<boolean> {
-    // Voters of every release ignore an empty call.
+    // Voters ignore an empty call.
     this.send(id, "call", new Uint8Array(0));
     await delay(this.#options.clock, probeMs);
     return this.#links.get(id)?.link.connected === true && isAcknowledged(this.socketTo(id));

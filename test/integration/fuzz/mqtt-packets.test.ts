@@ -1,19 +1,16 @@
 /** Damaged MQTT packets, for a voter's broker, the broker of the public topics, and the dashboard. */
 
-import { duplexPair } from "node:stream";
+import { once } from "node:events";
 import { generate, type Packet } from "mqtt-packet";
 import { expect, it, onTestFinished } from "vitest";
 import { PacketReader } from "#dashboard/link/mqtt-packets.ts";
-import { type LogFields, type Logger, silentLogger } from "#lib/logger.ts";
 import type { Random } from "#lib/random.ts";
 import { boardClientId } from "#platform/mqtt/access.ts";
 import { PacketMeter } from "#platform/mqtt/packet-meter.ts";
 import { encodePublishPacket, takeMessages } from "#platform/mqtt/publish-packet.ts";
-import { subscriptionAuthorizer } from "#platform/mqtt/telemetry/authorize-subscription.ts";
-import { ReaderConnection } from "#platform/mqtt/telemetry/reader-connection.ts";
 import { downFilter, nodeTopic } from "#platform/mqtt/topics.ts";
 import { fuzz, fuzzTimeout, inChunks, mutateBytes, outcomeOf, pick } from "#test/support/fuzz.ts";
-import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
+import { connectInMemory } from "#test/support/platform/mqtt/memory-reader.ts";
 import { TestFleet } from "#test/support/platform/mqtt/test-fleet.ts";
 
 const publish = (topic: string, qos: 0 | 1 | 2 = 0): Packet => ({
@@ -92,7 +89,7 @@ it("the broker's meter and its filter of Raft's messages lose no byte", fuzzTime
 
 it.each([4, 5] as const)("the broker of the public topics answers or refuses MQTT %i", fuzzTimeout, (version) => {
   const properties = { maximumPacketSize: 1_000, receiveMaximum: 5, userProperties: { a: "b" } };
-  const login = { clientId: "c", clean: true, keepalive: 10, username: "u", password: Buffer.from("token") };
+  const login = { clientId: "c", clean: true, keepalive: 10, username: "u", password: Buffer.from("good") };
   const packets: Packet[] = [
     { cmd: "connect", protocolVersion: version, ...login, properties },
     {
@@ -109,28 +106,11 @@ it.each([4, 5] as const)("the broker of the public topics answers or refuses MQT
     seeds: 300,
     generate: (random) => damaged(random, packets, version),
     async read(bytes, random) {
-      const [ours, theirs] = duplexPair();
-      const thrown: unknown[] = [];
-      const debug = (message: string, fields?: LogFields) => message === "reader lost" && thrown.push(fields);
-      const logger: Logger = { ...silentLogger, debug };
-      let isAdmitted = false;
-      new ReaderConnection({
-        stream: ours,
-        certified: () => undefined,
-        ofToken: async (token) => (token === "token" ? { user: "reader", groups: [] } : undefined),
-        judge: subscriptionAuthorizer({ mayHear: async () => true }, silentLogger),
-        retained: new Map([["a/b/c", "{}"]]),
-        onReady() {
-          isAdmitted = true;
-        },
-        clock: new VirtualClock(),
-        logger,
-      });
-      for (const chunk of inChunks(random, bytes)) theirs.write(chunk);
-      theirs.resume().end();
-      await new Promise((resolve) => ours.once("close", () => setImmediate(resolve)));
-      expect(thrown).toEqual([]);
-      return isAdmitted ? "accepted" : "refused";
+      const { reader, clientEnd } = connectInMemory(new Map([["a/b/c", "{}"]]));
+      for (const chunk of inChunks(random, bytes)) clientEnd.write(chunk);
+      clientEnd.resume().end();
+      await once(reader.line, "close");
+      return reader.line.isAccepted ? "accepted" : "refused";
     },
   });
 });

@@ -10,8 +10,8 @@ import {
   startTelemetry,
   subscribe,
 } from "#test/support/platform/mqtt/test-telemetry.ts";
-import { helloBytesMax } from "./reader-limits.ts";
 import type { TelemetryBroker } from "./telemetry-broker.ts";
+import { readerLimits } from "./telemetry-reader.ts";
 
 const fleet = await TestFleet.create();
 const voter = await fleet.voter("b1");
@@ -231,7 +231,7 @@ describe("hostile readers", () => {
     const ended = new Promise<void>((resolve) => socket.once("close", () => resolve()));
     socket.write(Buffer.from([0x10, 0xff, 0xff, 0xff, 0x7f, 0, 4]));
     await ended;
-    const long = read(broker, { password: "x".repeat(helloBytesMax) });
+    const long = read(broker, { password: "x".repeat(readerLimits.readPacketBytesMax()) });
     await closed(long);
     expect(broker.readerCount).toBe(0);
   });

@@ -2,7 +2,7 @@
  * The broker of the public topics. It is separate from the control broker, so that readers cannot slow down an election.
  *
  * Readers may not publish. A certificate of the fleet or a token authenticates them, and the roles of the API authorize
- * their subscriptions. `TelemetryReader` decides what each is sent, `ReaderConnection` speaks its version of MQTT.
+ * their subscriptions. `TelemetryReader` decides what each is sent.
  */
 import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
@@ -14,11 +14,16 @@ import type { Logger } from "#lib/logger.ts";
 import type { TelemetryGate } from "#protocol/telemetry/gate.ts";
 import type { TelemetryOutlet } from "#telemetry/ports.ts";
 import { BrokerListener } from "../broker-listener.ts";
+import { MqttServer } from "../server/mqtt-server.ts";
 import type { TlsCredentials } from "../tls-credentials.ts";
-import { subscriptionAuthorizer } from "./authorize-subscription.ts";
-import { ReaderConnection } from "./reader-connection.ts";
-import { lingerMs, readerHelloMs, readersMax, recheckMs } from "./reader-limits.ts";
-import type { TelemetryReader } from "./telemetry-reader.ts";
+import { readerLimits, TelemetryReader } from "./telemetry-reader.ts";
+
+/** The maximum number of readers, over TLS and WebSocket together. */
+const readersMax = 256;
+/** Interval at which the readers' rights are checked again. A revocation must be in force within 5 s. */
+const recheckMs = 3_000;
+/** How long retained messages are kept after the last reader has left, because it may reconnect. */
+const lingerMs = 30_000;
 
 export interface TelemetryBrokerOptions {
   readonly address: string;
@@ -36,6 +41,7 @@ export class TelemetryBroker implements TelemetryOutlet {
   readonly #options: TelemetryBrokerOptions;
   readonly #logger: Logger;
   readonly #listener: BrokerListener;
+  readonly #server = new MqttServer(readerLimits);
   readonly #readers = new Set<TelemetryReader>();
   readonly #retained = new Map<string, string>();
   readonly #readersHandlers: ((hasReaders: boolean) => void)[] = [];
@@ -48,6 +54,7 @@ export class TelemetryBroker implements TelemetryOutlet {
   static async start(options: TelemetryBrokerOptions): Promise<TelemetryBroker> {
     const broker = new TelemetryBroker(options);
     await broker.#listener.listen();
+    await broker.#server.start();
     return broker;
   }
 
@@ -60,7 +67,7 @@ export class TelemetryBroker implements TelemetryOutlet {
       minVersion: "TLSv1.2",
       // Readers without a certificate use a token.
       requiresCertificate: false,
-      handshakeMsMax: readerHelloMs,
+      handshakeMsMax: readerLimits.connectTimeout,
       connectionsMax: readersMax,
       onConnection: (socket) => this.#onConnection(socket),
     });
@@ -92,21 +99,11 @@ export class TelemetryBroker implements TelemetryOutlet {
     if (known === payload) return;
     if (payload === undefined) this.#retained.delete(topic);
     else this.#retained.set(topic, payload);
-    const levels = topic.split("/");
-    for (const reader of this.#readers) {
-      if (!reader.subscribesTo(levels)) continue;
-      this.#messagesSent += 1;
-      reader.markChanged(topic);
-    }
+    for (const reader of this.#countReceivers(topic)) reader.markChanged(topic);
   }
 
   publish(topic: string, payload: string): void {
-    const levels = topic.split("/");
-    for (const reader of this.#readers) {
-      if (!reader.subscribesTo(levels)) continue;
-      this.#messagesSent += 1;
-      reader.publish({ topic, payload });
-    }
+    for (const reader of this.#countReceivers(topic)) reader.addNews(topic, payload);
   }
 
   /**
@@ -126,11 +123,21 @@ export class TelemetryBroker implements TelemetryOutlet {
   }
 
   async close(): Promise<void> {
+    await this.#listener.close(() => {
+      for (const { line } of this.#readers)
+        line.close({ reason: "serverShuttingDown", text: "this voter is stopping" });
+      this.#server.close();
+    });
     this.#cancelRecheck?.();
     this.#cancelLinger?.();
-    await this.#listener.close(() => {
-      for (const reader of this.#readers) reader.end({ reason: "serverShuttingDown", text: "this voter is stopping" });
-    });
+  }
+
+  /** Returns the readers of a topic, and counts a message for each. */
+  #countReceivers(topic: string): readonly TelemetryReader[] {
+    const levels = topic.split("/");
+    const receivers = [...this.#readers].filter((reader) => reader.subscribesTo(levels));
+    this.#messagesSent += receivers.length;
+    return receivers;
   }
 
   #onConnection(socket: TLSSocket): void {
@@ -149,24 +156,15 @@ export class TelemetryBroker implements TelemetryOutlet {
     this.#serveReader(socket, () => (hasEnded() ? undefined : this.#options.certifiedUser(socket)));
   }
 
-  #serveReader(stream: Duplex, certified: () => Identity | undefined): void {
-    const { gate, clock } = this.#options;
-    new ReaderConnection({
-      stream,
-      certified,
-      ofToken: (token) => gate.ofToken(token),
-      judge: subscriptionAuthorizer(gate, this.#logger),
-      retained: this.#retained,
-      onReady: (reader) => this.#addReader(reader, stream),
-      clock,
-      logger: this.#logger,
-    });
+  #serveReader(socket: Duplex, certified: () => Identity | undefined): void {
+    const onAccepted = () => this.#addReader(reader);
+    const reader = new TelemetryReader({ ...this.#options, socket, certified, retained: this.#retained, onAccepted });
+    this.#server.serve(reader);
   }
 
-  #addReader(reader: TelemetryReader, stream: Duplex): void {
+  #addReader(reader: TelemetryReader): void {
     this.#readers.add(reader);
-    stream.once("close", () => this.#removeReader(reader));
-    this.#logger.debug("reader connected", { user: reader.identity.user });
+    reader.line.once("close", () => this.#removeReader(reader));
     this.#cancelLinger?.();
     this.#cancelLinger = undefined;
     this.#setHasReaders(true);
@@ -192,42 +190,10 @@ export class TelemetryBroker implements TelemetryOutlet {
 
   /** Schedules a check of all readers' rights, since tokens expire and roles change while connections are open. */
   #recheckLater(): void {
-    this.#cancelRecheck = this.#options.clock.after(recheckMs, () => {
+    this.#cancelRecheck = this.#options.clock.after(recheckMs, async () => {
       this.#cancelRecheck = undefined;
-      const readers = [...this.#readers];
-      Promise.all(readers.map((reader) => this.#recheckReader(reader))).then(
-        () => {
-          if (this.#readers.size > 0 && this.#cancelRecheck === undefined) this.#recheckLater();
-        },
-        (thrown: unknown) =>
-          this.#logger.error("cannot recheck the permissions of telemetry clients", { reason: messageOf(thrown) }),
-      );
+      await Promise.all(Array.from(this.#readers, (reader) => reader.recheck()));
+      if (this.#readers.size > 0 && this.#cancelRecheck === undefined) this.#recheckLater();
     });
-  }
-
-  async #recheckReader(reader: TelemetryReader): Promise<void> {
-    if (await this.#mayStillRead(reader)) return;
-    this.#logger.info("telemetry client disconnected: its credential or a permission is no longer valid", {
-      user: reader.identity.user,
-    });
-    reader.end({
-      reason: "notAuthorized",
-      text: "the credential, or a permission that a subscription needs, is no longer valid",
-    });
-  }
-
-  async #mayStillRead(reader: TelemetryReader): Promise<boolean> {
-    try {
-      const identity = await reader.identify();
-      if (identity === undefined) return false;
-      for (const filter of reader.filters) if (!(await this.#options.gate.mayHear(identity, filter))) return false;
-      return true;
-    } catch (thrown) {
-      // If the check fails, it is repeated later.
-      this.#logger.debug("cannot recheck a telemetry client's permissions, retrying later", {
-        reason: messageOf(thrown),
-      });
-      return true;
-    }
   }
 }

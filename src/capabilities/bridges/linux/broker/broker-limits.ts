@@ -21,7 +21,7 @@ export const podFilterWeightMax = 8_192;
 export const unstoredBytesMax = mebibyte / 4;
 /** The messages that were sent to a client and are not acknowledged yet. */
 export const inFlightMax = 100;
-/** The messages of quality 2 that a session remembers until their release. An older one would be published again. */
+/** The messages of quality 2 that a session remembers until PUBREL. An older one would be published again. */
 export const unreleasedMax = 256;
 
 export const offlineSessionsMax = lifetimes.bridgeSessions.countMax;
@@ -29,7 +29,7 @@ export const sessionSecondsMax = lifetimes.bridgeSessions.ageMs / 1_000;
 
 /** The limits that depend on the bridge's `maxMessageSize`. */
 export interface SizeLimits {
-  /** The maximum size of a packet behind its fixed header. */
+  /** The maximum size of a packet. */
   readonly packetBytesMax: number;
   /** The bytes of incomplete packets on all connections of a pod. */
   readonly podIncompleteBytesMax: number;

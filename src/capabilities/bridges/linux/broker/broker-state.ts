@@ -85,7 +85,7 @@ export function restoreBrokerState(broker: LocalBroker, text: string, monotonicM
   for (const message of state.retained) broker.retained.set(fromSavedMessage(message, monotonicMs));
   for (const hash of state.removedTopics) broker.retained.removedTopics.add(hash);
   for (const { subscriptions, deliveries, ...settings } of state.sessions) {
-    const { session } = broker.sessions.open(settings, true);
+    const session = broker.sessions.open(settings, true);
     for (const subscription of subscriptions) session.subscriptions.set(subscription);
     for (const each of deliveries)
       broker.enqueue(session, { ...each, message: fromSavedMessage(each.message, monotonicMs) });

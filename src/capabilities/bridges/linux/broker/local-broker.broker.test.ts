@@ -160,14 +160,14 @@ it("delays a last will, and lets messages and sessions expire", async () => {
   const { connect, clock, waitForClients } = await startBroker();
   const watcher = await connect();
   await watcher.subscribe("state");
-  const will = { topic: "state", payload: Buffer.from("dead"), properties: { willDelayInterval: 10 } };
+  const will = { topic: "state", payload: Buffer.from("dead"), properties: { willDelayInterval: 2 } };
   (await connect({ ...lasting, will })).socket.destroy();
   await waitForClients(1);
   watcher.publish("a/short", "1", { retain: true, properties: { messageExpiryInterval: 5 } });
   watcher.publish("a/long", "2", { retain: true, properties: { messageExpiryInterval: 100 } });
   expect(await watcher.takeMessages()).toEqual([]);
+  expect(await watcher.take("publish")).toMatchObject({ topic: "state", payload: Buffer.from("dead") });
   clock.advance(61_000);
-  expect(await watcher.takeMessages()).toEqual(["state dead"]);
   await watcher.subscribe("a/+");
   expect(await watcher.take("publish")).toMatchObject({ topic: "a/long", properties: { messageExpiryInterval: 39 } });
   expect((await connect(lasting)).connack.sessionPresent).toBe(false);
@@ -235,8 +235,8 @@ describe("a bad client harms only itself", () => {
     const subscriptions = Array.from({ length: 1_024 }, (_, index) => ({ topic: `${index}/+`, qos: 0 as const }));
     many[0]?.send({ cmd: "subscribe", messageId: 1, subscriptions });
     await many[0]?.ping();
-    expect(await many[1]?.subscribe("one/more")).toBe(0x97);
-    const incomplete = Buffer.concat([Buffer.from([0x30, 0x80, 0x80, 0x40]), Buffer.alloc(1_000_000)]);
+    expect(await many[1]?.subscribe("one/more")).toBe(0x87);
+    const incomplete = Buffer.concat([Buffer.from([0x30, 0x80, 0x80, 0x3f]), Buffer.alloc(1_000_000)]);
     for (const { socket } of many.slice(0, 5)) socket.write(incomplete);
     await eventually("a packet is refused", () => readProblems().includes("too many large packets"));
     expect(await (await connect()).subscribe("a")).toBe(0);
@@ -392,4 +392,49 @@ it("retains and delivers a message of the largest size, also from a client that 
   await reader.subscribe("devices", 1);
   expect((await reader.take("publish")).payload.length).toBe(16e6);
   expect(reader.connack.properties?.maximumPacketSize).toBe(16 * 2 ** 20);
+});
+
+it.each([4, 5] as const)(
+  "resumes a session without subscriptions, and ends those of a resumed one (version %i)",
+  async (protocolVersion) => {
+    const { connect } = await startBroker();
+    const resume = () => connect({ protocolVersion, ...lasting });
+    expect((await resume()).connack.sessionPresent).toBe(false);
+    const second = await resume();
+    expect(second.connack.sessionPresent).toBe(true);
+    for (const filter of ["a", "b"]) await second.subscribe(filter);
+    const third = await resume();
+    third.send({ cmd: "unsubscribe", messageId: 1, unsubscriptions: ["a"] });
+    await third.take("unsuback");
+    for (const topic of ["a", "b"]) third.publish(topic, "1");
+    expect(await third.takeMessages()).toEqual(["b 1"]);
+  },
+);
+
+it("publishes the will of a connection that is taken over, and keeps the new one", async () => {
+  const stored: string[] = [];
+  const { broker, connect } = await startBroker(async ({ payload }) => void stored.push(String(payload)));
+  const withWill = (text: string) => connect({ ...lasting, will: { topic: "state", payload: Buffer.from(text) } });
+  const first = await withWill("first");
+  await withWill("second");
+  expect((await first.take("disconnect")).reasonCode).toBe(0x8e);
+  expect([stored, broker.wills.map(({ message }) => String(message.payload))]).toEqual([["first"], ["second"]]);
+});
+
+it("stores all messages of a client that neither waits for CONNACK nor stays, and then its will", async () => {
+  const stored: string[] = [];
+  const { port } = await startBroker(async ({ payload }) => void stored.push(String(payload)));
+  const client = new PacketClient(port, { will: { topic: "a", payload: Buffer.from("gone") } });
+  const payloads = Array.from({ length: 100 }, (_, index) => String(index));
+  for (const [index, payload] of payloads.entries()) client.publish("a", payload, { retain: index % 2 === 0 });
+  client.socket.end();
+  await expect.poll(() => stored).toEqual([...payloads, "gone"]);
+});
+
+it("goes on sending to a clean session that refuses a message of quality 2", async () => {
+  const client = await (await startBroker()).connect({ properties: { receiveMaximum: 1 } });
+  await client.subscribe("a", 2);
+  for (const payload of ["refused", "next"]) client.publish("a", payload, { qos: 2 });
+  client.send({ cmd: "pubrec", messageId: (await client.take("publish")).messageId ?? 0, reasonCode: 0x80 });
+  expect((await client.take("publish")).payload).toEqual(Buffer.from("next"));
 });

@@ -4,7 +4,7 @@
  */
 import type { QoS } from "mqtt-packet";
 import type { Clock } from "#lib/clock.ts";
-import type { Subscription } from "#platform/mqtt/server/client-connection.ts";
+import type { Subscription } from "#platform/mqtt/server/mqtt-server.ts";
 import { type BridgeMessage, type Forwarder, MessageTooLargeError } from "../../board/forwarder.ts";
 import { computeSizeLimits, offlineSessionsMax, type SizeLimits } from "./broker-limits.ts";
 import { type ClientWill, OrphanedWills } from "./orphaned-wills.ts";
@@ -51,13 +51,12 @@ export class LocalBroker {
   readonly #commandHolders = new WeakMap<RoutedMessage, number>();
   #queuedBytes = 0;
   #limits = computeSizeLimits();
+  #isClosed = false;
 
   constructor(options: LocalBrokerOptions) {
     const { clock, onProblem, onWillsChange } = options;
-    // A will stays in its file until the queue has it.
-    const publishWill = (message: BridgeMessage, from: Sender) => void this.publish(message, from).then(onWillsChange);
     this.#options = options;
-    this.orphanedWills = new OrphanedWills(clock, (will) => publishWill(will.message, will), onWillsChange);
+    this.orphanedWills = new OrphanedWills(clock, (will) => this.publishWill(will.message, will), onWillsChange);
     this.interrupted = new InterruptedClients(clock);
     this.retained = new RetainedMessages(
       () => this.#limits.retainedBytesMax,
@@ -69,7 +68,6 @@ export class LocalBroker {
     );
     this.sessions = new Sessions({
       ...options,
-      publishWill,
       onDeliveryEnded: (delivery, end, session) => this.#recordEnd(delivery, end, session),
       onDropped: ({ pod }) =>
         onProblem({
@@ -91,7 +89,6 @@ export class LocalBroker {
   /** Sets the size of the largest message; undefined for the default. */
   limitMessages(bytesMax: number | undefined): void {
     this.#limits = computeSizeLimits(bytesMax);
-    for (const { line } of this.sessions.all) line?.allowPackets(this.#limits.packetBytesMax);
   }
 
   /** Gives a pod's message to the subscribers at once, and stores it. */
@@ -100,6 +97,11 @@ export class LocalBroker {
     const result = this.store(routed);
     this.#route(routed, from);
     return result;
+  }
+
+  /** A will stays in its file until the queue has it. */
+  publishWill(message: BridgeMessage, from: Sender): void {
+    if (!this.#isClosed) void this.publish(message, from).then(this.#options.onWillsChange);
   }
 
   /** Gives a message to the forwarder, which reports why if it cannot store it. */
@@ -112,6 +114,7 @@ export class LocalBroker {
 
   /** Disconnects all clients. Their last wills stay in `wills`, for the next start. */
   close(): void {
+    this.#isClosed = true;
     this.orphanedWills.stop(this.sessions.wills);
     this.sessions.close({ reason: "serverShuttingDown", text: "the bridge is stopping on this board" });
   }
@@ -135,10 +138,9 @@ export class LocalBroker {
     forwarder.offerWaitingCommands();
   }
 
-  /** Removes a subscription. Returns false if it did not exist. */
-  unsubscribe(session: Session, filter: string): boolean {
+  unsubscribe(session: Session, filter: string): void {
     if (session.expirySeconds > 0) this.#options.onLastingChange();
-    return session.subscriptions.delete(filter);
+    session.subscriptions.delete(filter);
   }
 
   /** Adds a message to a session's outbox. If the outboxes are too full, the fullest one drops messages. */

@@ -44,8 +44,8 @@ export class OrphanedWills {
   }
 
   /** Forgets the will of a client that is back. Many clients choose a new id each time, so the same will counts too. */
-  noteClient(clientId: string, will: LastWill | undefined): void {
-    this.#forget((each) => each.clientId === clientId || (will !== undefined && replaces(will.message, each.message)));
+  noteClient(clientId: string, will: BridgeMessage | undefined): void {
+    this.#forget((each) => each.clientId === clientId || (will !== undefined && replaces(will, each.message)));
   }
 
   /** A late will must not replace a newer retained message. */

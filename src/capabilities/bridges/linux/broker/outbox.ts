@@ -1,6 +1,7 @@
 /** The messages on their way to one session, with the acknowledgements of qualities 1 and 2 (MQTT 5 §4.3). */
 import type { Packet, QoS } from "mqtt-packet";
 import type { Clock } from "#lib/clock.ts";
+import type { ClientLine } from "#platform/mqtt/server/client-line.ts";
 import { inFlightMax } from "./broker-limits.ts";
 import { PodShares } from "./pod-shares.ts";
 import { type RoutedMessage, readCurrentProperties } from "./routed-message.ts";
@@ -16,15 +17,6 @@ export interface Delivery {
   isReleased?: boolean | undefined;
 }
 
-/** The connection of a session. */
-export interface OutboxLine {
-  readonly isFull: boolean;
-  /** The number of unacknowledged messages that the client accepts. */
-  readonly receiveMaximum: number;
-  /** Returns false if the packet is larger than the client accepts. */
-  send(packet: Packet): boolean;
-}
-
 /** Why a delivery has left the outbox. `overflow`: too many messages were waiting. `abandoned`: the session has ended. */
 export type DeliveryEnd = "delivered" | "expired" | "tooLarge" | "overflow" | "abandoned";
 
@@ -35,7 +27,7 @@ export class Outbox {
   /** Deliveries that were not sent on the current connection. Those of an earlier connection come first. */
   #waiting: Delivery[] = [];
   readonly #inFlight = new Map<number, Delivery>();
-  #line: OutboxLine | undefined;
+  #line: ClientLine | undefined;
   #lastPacketId = 0;
 
   constructor(clock: Clock, onEnded: (delivery: Delivery, end: DeliveryEnd) => void) {
@@ -53,7 +45,7 @@ export class Outbox {
   }
 
   /** Sends on this connection from now on, beginning with the unacknowledged messages. Undefined stops sending. */
-  setLine(line: OutboxLine | undefined): void {
+  setLine(line: ClientLine | undefined): void {
     this.#waiting = [...this.all];
     this.#inFlight.clear();
     this.#line = line;
@@ -72,7 +64,8 @@ export class Outbox {
     while (line !== undefined && !line.isFull) {
       const [next] = this.#waiting;
       if (next === undefined) return;
-      if (next.qos > 0 && this.#inFlight.size >= Math.min(inFlightMax, line.receiveMaximum)) return;
+      const { receiveMaximum = inFlightMax } = line.hello?.properties ?? {};
+      if (next.qos > 0 && this.#inFlight.size >= Math.min(inFlightMax, receiveMaximum)) return;
       this.#waiting.shift();
       const end = this.#send(next, line);
       if (end !== undefined) this.#end(next, end);
@@ -88,11 +81,10 @@ export class Outbox {
     this.sendWaiting();
   }
 
-  /** Handles PUBREC. */
+  /** Handles PUBREC, which Aedes answers. */
   release(packetId: number): void {
     const delivery = this.#inFlight.get(packetId);
     if (delivery !== undefined) delivery.isReleased = true;
-    this.#line?.send({ cmd: "pubrel", messageId: packetId });
   }
 
   /** Drops the oldest messages of the pod that has the most here, until a twentieth of the bytes is free. */
@@ -115,7 +107,7 @@ export class Outbox {
   }
 
   /** Sends a delivery. Returns its end, unless it now waits for an acknowledgement. */
-  #send(delivery: Delivery, line: OutboxLine): DeliveryEnd | undefined {
+  #send(delivery: Delivery, line: ClientLine): DeliveryEnd | undefined {
     const { message, qos, retain, subscriptionIds, isReleased } = delivery;
     const monotonicMs = this.#clock.monotonicMs();
     const dup = delivery.packetId !== undefined;
@@ -128,7 +120,7 @@ export class Outbox {
     };
     const { topic, payload } = message;
     const packet: Packet = isReleased
-      ? { cmd: "pubrel", messageId }
+      ? { cmd: "pubrel", messageId, reasonCode: 0 }
       : { cmd: "publish", topic, payload, qos, dup, retain, messageId, properties };
     if (!line.send(packet)) return "tooLarge";
     if (qos === 0) return "delivered";

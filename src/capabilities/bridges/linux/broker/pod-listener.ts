@@ -3,11 +3,19 @@ import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import type { Clock } from "#lib/clock.ts";
 import { hasErrorCode } from "#lib/errors.ts";
+import { MqttServer } from "#platform/mqtt/server/mqtt-server.ts";
 import type { LoopShare } from "../../board/loop-share.ts";
-import { podConnectionsMax } from "./broker-limits.ts";
+import {
+  helloMs,
+  offlineSessionsMax,
+  podConnectionsMax,
+  podFilterWeightMax,
+  sessionSecondsMax,
+} from "./broker-limits.ts";
 import type { BrokerProblem, LocalBroker } from "./local-broker.ts";
 import { PodConnection } from "./pod-connection.ts";
 import { PodShares } from "./pod-shares.ts";
+import type { Sessions } from "./sessions.ts";
 
 export interface PodListenerOptions {
   readonly broker: LocalBroker;
@@ -30,12 +38,21 @@ const tcpKeepAliveMs = 60_000;
 export class PodListener {
   readonly #options: PodListenerOptions;
   readonly #server: Server;
+  readonly #mqtt: MqttServer;
   readonly #sockets = new Set<Socket>();
   readonly #connections = new PodShares();
   readonly #incompleteBytes = new PodShares();
 
   constructor(options: PodListenerOptions) {
     this.#options = options;
+    this.#mqtt = new MqttServer({
+      connectTimeout: helloMs,
+      maxSubscriptions: podFilterWeightMax,
+      pendingSessionsLimit: offlineSessionsMax,
+      sessionSecondsMax,
+      readPacketBytesMax: () => options.broker.limits.packetBytesMax,
+      store: makeStore(options.broker.sessions),
+    });
     // Half-open connections let the broker read the last messages of a client that has closed its end.
     const settings = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: tcpKeepAliveMs };
     this.#server = createServer(settings, (socket) => this.#accept(socket));
@@ -53,6 +70,7 @@ export class PodListener {
 
   /** Listens at this address in place of an earlier one. Takes any free port if the given one is 0 or in use. */
   async listen({ address, port }: ListenAddress): Promise<void> {
+    await this.#mqtt.start();
     if (this.#server.listening) this.#server.close();
     try {
       await once(this.#server.listen(port, address), "listening");
@@ -65,6 +83,7 @@ export class PodListener {
   /** Stops listening, and closes all connections once their last packets have left. */
   close(): void {
     this.#server.close();
+    this.#mqtt.close();
     for (const socket of this.#sockets) socket.destroySoon();
   }
 
@@ -95,7 +114,8 @@ export class PodListener {
       mayBuffer(0);
     });
     const onRefusal = (text: string) => this.#reportRefusal(pod, text);
-    new PodConnection({ socket, pod, broker, clock, mayBuffer, takeTurn: () => loopShare.takeTurn(), onRefusal });
+    const takeTurn = () => loopShare.takeTurn();
+    this.#mqtt.serve(new PodConnection({ socket, pod, broker, clock, mayBuffer, takeTurn, onRefusal }));
   }
 
   #turnAway(socket: Socket, client: string, cause: string): void {
@@ -107,4 +127,27 @@ export class PodListener {
   #reportRefusal(client: string, cause: string): void {
     this.#options.onProblem({ reason: "ClientRefused", message: `a client of ${client} was refused: ${cause}` });
   }
+}
+
+/** The sessions behind Aedes' persistence interface. Aedes has only their subscriptions, and passes on the clients' answers. */
+function makeStore(sessions: Sessions) {
+  type Client = { readonly id: string; readonly connecting?: boolean };
+  type Answer = { readonly messageId: number };
+  return {
+    async subscriptionsByClient({ id }: Client) {
+      const session = sessions.find(id);
+      if (!session?.isResumed) return [];
+      // Aedes reports a session as present only if it has a subscription. It drops the first of these.
+      return ["$share/none", ...Array.from(session.subscriptions.all, ({ filter }) => filter)].map((topic) => ({
+        topic,
+      }));
+    },
+    outgoingUpdate: async ({ id }: Client, { messageId }: Answer) => sessions.find(id)?.outbox.release(messageId),
+    outgoingClearMessageId: async ({ id }: Client, { messageId }: Answer) =>
+      sessions.find(id)?.outbox.acknowledge(messageId),
+    incomingGetPacket: async () => true,
+    incomingDelPacket: async ({ id }: Client, { messageId }: Answer) => sessions.find(id)?.received.release(messageId),
+    // A client that connects has replaced the earlier will already.
+    delWill: async ({ id, connecting }: Client) => connecting || sessions.setWill(id, undefined),
+  };
 }

@@ -1,19 +1,12 @@
-/** The sessions of a local broker: their beginning, their clients, their last wills and their end (MQTT 5 §4.1). */
+/** The sessions of a local broker: their beginning, their clients and their end (MQTT 5 §4.1). */
 import type { Clock } from "#lib/clock.ts";
-import type { Explanation } from "#platform/mqtt/server/reasons.ts";
-import type { BridgeMessage } from "../../board/forwarder.ts";
+import type { ClientLine, Explanation } from "#platform/mqtt/server/client-line.ts";
 import { offlineSessionsMax } from "./broker-limits.ts";
 import type { ClientWill, LastWill } from "./orphaned-wills.ts";
-import { type Delivery, type DeliveryEnd, Outbox, type OutboxLine } from "./outbox.ts";
+import { type Delivery, type DeliveryEnd, Outbox } from "./outbox.ts";
 import { PodShares } from "./pod-shares.ts";
 import { ReceivedMessages } from "./received-messages.ts";
 import { Subscriptions } from "./subscriptions.ts";
-
-export interface SessionLine extends OutboxLine {
-  end(why: Explanation): void;
-  /** Raises the limit for the client's packets. It is never lowered, because the client was told the first one. */
-  allowPackets(bytesMax: number): void;
-}
 
 export interface Session {
   readonly clientId: string;
@@ -25,14 +18,16 @@ export interface Session {
   /** The time for which the session outlives its connection. */
   expirySeconds: number;
   /** Undefined while no client is connected. */
-  line: SessionLine | undefined;
+  line: ClientLine | undefined;
+  /** Whether the last client has found the session, and not begun it. */
+  isResumed: boolean;
+  /** Aedes publishes the will. This copy is for the file. */
   will: LastWill | undefined;
-  cancelTimers: () => void;
+  cancelExpiry: () => void;
 }
 
 export interface SessionsOptions {
   readonly clock: Clock;
-  readonly publishWill: (message: BridgeMessage, session: Session) => void;
   readonly onDeliveryEnded: (delivery: Delivery, end: DeliveryEnd, session: Session) => void;
   /** Called when a session is ended because too many have no client. */
   readonly onDropped: (session: Session) => void;
@@ -59,42 +54,36 @@ export class Sessions {
 
   /** The last wills that have not been published yet. */
   get wills(): ClientWill[] {
-    return Array.from(this.all).flatMap(({ clientId, pod, will, expirySeconds }) =>
-      will === undefined ? [] : { ...will, clientId, pod, delaySeconds: Math.min(will.delaySeconds, expirySeconds) },
-    );
+    return Array.from(this.all).flatMap(({ clientId, pod, will }) => (will ? { ...will, clientId, pod } : []));
+  }
+
+  find(clientId: string): Session | undefined {
+    return this.#sessions.get(clientId);
   }
 
   /** Returns the client's earlier session, unless it asks for a clean one, or else a new one. Ends an earlier connection. */
-  open(settings: SessionSettings, isClean: boolean): { readonly session: Session; readonly isPresent: boolean } {
-    const taken = this.#sessions.get(settings.clientId);
-    if (taken?.line !== undefined) {
-      taken.line.end({ reason: "sessionTakenOver", text: "another client has connected with the same client id" });
-      this.disconnect(taken);
-    }
-    const earlier = this.#sessions.get(settings.clientId);
+  open(settings: SessionSettings, isClean: boolean): Session {
+    const text = "another client has connected with the same client id";
+    this.find(settings.clientId)?.line?.close({ reason: "sessionTakenOver", text });
+    const earlier = this.find(settings.clientId);
     if (earlier === undefined || isClean) {
       if (earlier !== undefined) this.#end(earlier);
-      return { session: this.#create(settings), isPresent: false };
+      return this.#create(settings);
     }
-    earlier.cancelTimers();
+    earlier.cancelExpiry();
     this.#options.onLastingChange();
-    return { session: Object.assign(earlier, settings), isPresent: true };
+    return Object.assign(earlier, settings, { isResumed: true });
   }
 
-  connect(session: Session, line: SessionLine, will: LastWill | undefined): void {
-    session.line = line;
-    this.setWill(session, will);
-    session.outbox.setLine(line);
-  }
-
-  setWill(session: Session, will: LastWill | undefined): void {
-    if (will !== session.will) this.#options.onWillsChange();
+  setWill(clientId: string, will: LastWill | undefined): void {
+    const session = this.find(clientId);
+    if (session === undefined || session.will === will) return;
     session.will = will;
+    this.#options.onWillsChange();
   }
 
-  /** Takes the client from a session. Its last will is published, and the session ends, each after its own time. */
+  /** Takes the client from a session, which then ends after its own time. */
   disconnect(session: Session): void {
-    const { clock, onLastingChange } = this.#options;
     session.line = undefined;
     session.outbox.setLine(undefined);
     if (session.expirySeconds === 0) {
@@ -103,26 +92,18 @@ export class Sessions {
     }
     this.#sessions.delete(session.clientId);
     this.#sessions.set(session.clientId, session);
-    const delaySeconds = Math.min(session.will?.delaySeconds ?? 0, session.expirySeconds);
-    const cancelExpiry = clock.after(session.expirySeconds * 1_000, () => this.#end(session));
-    const cancelWill =
-      delaySeconds > 0 ? clock.after(delaySeconds * 1_000, () => this.#publishWill(session)) : undefined;
-    session.cancelTimers = () => {
-      cancelExpiry();
-      cancelWill?.();
-    };
-    if (delaySeconds === 0) this.#publishWill(session);
+    session.cancelExpiry = this.#options.clock.after(session.expirySeconds * 1_000, () => this.#end(session));
     this.#limitOfflineSessions();
-    onLastingChange();
+    this.#options.onLastingChange();
   }
 
-  /** Disconnects all clients, without their last wills. Sessions that outlive their connections stay, to be saved. */
+  /** Disconnects all clients. Sessions that outlive their connections stay, to be saved. */
   close(why: Explanation): void {
-    const connected = this.all.filter(({ line }) => line !== undefined).toArray();
-    for (const session of this.all) session.will = undefined;
-    for (const { line } of connected) line?.end(why);
-    for (const session of connected) if (this.#sessions.has(session.clientId)) this.disconnect(session);
-    for (const session of this.all) session.cancelTimers();
+    for (const session of this.all.toArray()) {
+      session.will = undefined;
+      session.line?.close(why);
+      session.cancelExpiry();
+    }
   }
 
   #create(settings: SessionSettings): Session {
@@ -133,8 +114,9 @@ export class Sessions {
       outbox: new Outbox(clock, (delivery, end) => onDeliveryEnded(delivery, end, session)),
       received: new ReceivedMessages(),
       line: undefined,
+      isResumed: false,
       will: undefined,
-      cancelTimers: () => {},
+      cancelExpiry: () => {},
     };
     this.#sessions.set(session.clientId, session);
     if (session.expirySeconds > 0) onLastingChange();
@@ -142,17 +124,11 @@ export class Sessions {
   }
 
   #end(session: Session): void {
-    session.cancelTimers();
+    session.cancelExpiry();
+    this.setWill(session.clientId, undefined);
     this.#sessions.delete(session.clientId);
     session.outbox.abandon();
-    this.#publishWill(session);
     if (session.expirySeconds > 0) this.#options.onLastingChange();
-  }
-
-  #publishWill(session: Session): void {
-    const { will } = session;
-    session.will = undefined;
-    if (will !== undefined) this.#options.publishWill(will.message, session);
   }
 
   /** Ends the oldest session of the pod that has left the most behind. */

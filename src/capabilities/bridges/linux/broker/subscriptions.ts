@@ -1,5 +1,5 @@
 /** The subscriptions of one session. */
-import type { Subscription } from "#platform/mqtt/server/client-connection.ts";
+import type { Subscription } from "#platform/mqtt/server/mqtt-server.ts";
 import { weighFilter } from "./broker-limits.ts";
 import { matchesFilter, type RoutedMessage } from "./routed-message.ts";
 
@@ -30,12 +30,9 @@ export class Subscriptions {
     if (/[+#]/.test(filter)) this.#wildcards.set(filter, filter.split("/"));
   }
 
-  /** Removes a subscription. Returns false if it did not exist. */
-  delete(filter: string): boolean {
-    if (!this.#byFilter.delete(filter)) return false;
+  delete(filter: string): void {
+    if (this.#byFilter.delete(filter)) this.#weight -= weighFilter(filter);
     this.#wildcards.delete(filter);
-    this.#weight -= weighFilter(filter);
-    return true;
   }
 
   listMatching(message: RoutedMessage): readonly Subscription[] {
