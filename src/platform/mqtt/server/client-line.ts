@@ -12,7 +12,7 @@ import type { Clock } from "#lib/clock.ts";
 import { PacketMeter } from "../packet-meter.ts";
 
 /** Reason codes of MQTT 5 (§2.4). */
-export const reasonCodes = {
+const reasonCodes = {
   protocolError: 0x82,
   identifierNotValid: 0x85,
   badCredentials: 0x86,
@@ -38,6 +38,13 @@ const returnCodes: { readonly [reason in Explanation["reason"]]?: number } = {
   serverUnavailable: 3,
   badCredentials: 4,
 };
+
+/** Explains an error of Aedes. */
+export function explainError(error: Error): Explanation {
+  return "maximumPacketSize" in error
+    ? { reason: "packetTooLarge", text: `a packet is longer than ${error.maximumPacketSize} bytes` }
+    : { reason: "protocolError", text: error.message };
+}
 
 export interface ClientLineOptions {
   readonly socket: Duplex;
@@ -148,7 +155,7 @@ export class ClientLine extends Duplex {
   /** Closes the socket after everything has been sent. `error` is Aedes' reason to drop the client. */
   override _destroy(error: Error | null, done: (error: null) => void): void {
     const { socket, clock } = this.#options;
-    if (error !== null) this.refuse({ reason: "protocolError", text: error.message });
+    if (error !== null) this.refuse(explainError(error));
     this.#cancelTimer();
     if (this.#packetsSent === 0) socket.destroy();
     if (!socket.destroyed) {

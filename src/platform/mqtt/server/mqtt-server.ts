@@ -7,7 +7,7 @@ import { Readable } from "node:stream";
 import { Aedes, type AedesOptions, type Client } from "aedes";
 import type { IConnectPacket, IPublishPacket, ISubscription, QoS } from "mqtt-packet";
 import { assert } from "#lib/assert.ts";
-import type { ClientLine, Explanation } from "./client-line.ts";
+import { type ClientLine, type Explanation, explainError } from "./client-line.ts";
 
 /** The options of an MQTT 5 subscription (§3.8.3.1). Clients of MQTT 3.1.1 get the defaults named below. */
 export interface Subscription {
@@ -124,9 +124,9 @@ export class MqttServer {
     this.#aedes.on("clientError", (client, error) => {
       const handler = this.#findHandler(client);
       if (handler.line.destroyed) return;
-      const text = `a packet is longer than ${readPacketBytesMax()} bytes`;
-      if ("maximumPacketSize" in error) handler.line.refuse({ reason: "packetTooLarge", text });
-      else handler.onRefusal({ reason: "protocolError", text: error.message });
+      const why = explainError(error);
+      if (why.reason === "packetTooLarge") handler.line.refuse(why);
+      else handler.onRefusal(why);
     });
   }
 

@@ -195,11 +195,12 @@ describe("a bad client harms only itself", () => {
     expect([stranger.packets, readProblems()]).toEqual([[], expect.stringContaining("127.0.0.3 was refused")]);
   });
 
-  it("a message of 200 MB is refused by its header", async () => {
+  it.each([4, 5] as const)("a message of 200 MB is refused by its header (version %i)", async (protocolVersion) => {
     const { connect, readProblems } = await startBroker();
-    const client = await connect();
+    const client = await connect({ protocolVersion });
     client.socket.write(Buffer.from([0x30, 0x80, 0x80, 0x80, 0x64]));
-    expect((await client.take("disconnect")).reasonCode).toBe(0x95);
+    await client.waitUntilClosed();
+    expect(client.packets).toMatchObject(protocolVersion === 5 ? [{ cmd: "disconnect", reasonCode: 0x95 }] : []);
     expect(readProblems()).toContain(
       "a client of sensor was refused: a packet is longer than 1048576 bytes: raise `maxMessageSize`",
     );

@@ -47,7 +47,8 @@ export class PodListener {
     this.#options = options;
     this.#mqtt = new MqttServer({
       connectTimeout: helloMs,
-      maxSubscriptions: podFilterWeightMax,
+      // The first filter beyond the limit must reach the connection, which reports it.
+      maxSubscriptions: podFilterWeightMax + 1,
       pendingSessionsLimit: offlineSessionsMax,
       sessionSecondsMax,
       readPacketBytesMax: () => options.broker.limits.packetBytesMax,
