@@ -25,9 +25,11 @@ import {
   voterPacketBytesMax,
 } from "./link-limits.ts";
 import { createPingTimer } from "./ping-timer.ts";
-import { encodePublishPacket, shortMessageBytesMax } from "./publish-packet.ts";
 import { secureContextOf, type TlsCredentials } from "./tls-credentials.ts";
 import { waitForStalledBroker } from "./wait-for-stalled-broker.ts";
+
+/** Longer messages are not copied into one packet. */
+const shortMessageBytesMax = 16 * 1_024;
 
 export interface ConnectionTarget {
   readonly endpoint: Endpoint;
@@ -56,6 +58,8 @@ export interface MqttConnectionOptions {
   readonly keepAliveSeconds?: number;
   /** Timeout until the connection is up, if the machine answers at all; `connectTimeoutMs` by default. */
   readonly timeoutMs?: number;
+  /** Makes a packet in one piece, which is faster. Voters have one, because each commit waits for two packets. */
+  readonly encodePacket?: ((topic: string, payload: Uint8Array) => Buffer) | undefined;
   onUp(): void;
   /** Called for each message. `isRetained` means that it was published before this connection subscribed. */
   onMessage(topic: string, payload: Uint8Array, isRetained: boolean): void;
@@ -125,8 +129,9 @@ export class MqttConnection {
   publish(topic: string, payload: Uint8Array): boolean {
     if (!this.#up || payload.byteLength > largestPayload(voterPacketBytesMax)) return false;
     if ((this.#socket?.writableLength ?? 0) > unsentBytesMax) return false;
-    if (payload.byteLength <= shortMessageBytesMax) this.#socket?.write(encodePublishPacket(topic, payload));
-    else this.#client.publish(topic, asBuffer(payload), { qos: 0 }, () => {});
+    const { encodePacket } = this.#options;
+    if (encodePacket && payload.byteLength <= shortMessageBytesMax) this.#socket?.write(encodePacket(topic, payload));
+    else this.#client.publish(topic, asBuffer(payload), { qos: 0 });
     return true;
   }
 

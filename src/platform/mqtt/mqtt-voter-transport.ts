@@ -8,6 +8,7 @@ import type { PeerIdentity } from "../pki/peer-identity.ts";
 import { voterClientId } from "./access.ts";
 import type { ControlBroker } from "./control-broker.ts";
 import { probeMs, voterBackoff } from "./link-limits.ts";
+import { encodePublishPacket } from "./publish-packet.ts";
 import { type LinkContext, ReconnectingLink } from "./reconnecting-link.ts";
 import { voterTopic } from "./topics.ts";
 
@@ -113,6 +114,7 @@ export class MqttVoterTransport implements VoterTransport {
       logger: this.#options.logger.with({ link: "voter", to: id }),
       clientId: voterClientId(this.#options.self),
       backoff: voterBackoff,
+      encodePacket: encodePublishPacket,
       onMessage: () => {},
       onConnection: () => {},
       onRefused: ({ endpoint }) => {

@@ -6,9 +6,6 @@ import { PacketMeter } from "./packet-meter.ts";
 /** The first byte of a PUBLISH packet with QoS 0 that is neither retained nor a duplicate. */
 const publishType = 0x30;
 
-/** Longer messages are not copied into one packet. */
-export const shortMessageBytesMax = 16 * 1_024;
-
 /** Returns the packet in one piece. mqtt.js and Aedes write five, which is slower. */
 export function encodePublishPacket(topic: string, { buffer, byteOffset, byteLength }: Uint8Array): Buffer {
   const payload = Buffer.from(buffer, byteOffset, byteLength);

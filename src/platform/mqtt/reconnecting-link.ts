@@ -7,7 +7,7 @@ import { formatEndpoint } from "#lib/endpoint.ts";
 import type { Logger } from "#lib/logger.ts";
 import type { Random } from "#lib/random.ts";
 import { connectTimeoutMs, connectTimeoutMsMax, stableAfterMs } from "./link-limits.ts";
-import { type ConnectionTarget, MqttConnection } from "./mqtt-connection.ts";
+import { type ConnectionTarget, MqttConnection, type MqttConnectionOptions } from "./mqtt-connection.ts";
 import type { TlsCredentials } from "./tls-credentials.ts";
 
 export interface LinkContext {
@@ -20,7 +20,7 @@ export interface LinkContext {
   readonly onUnknownCa?: ((host: string) => void) | undefined;
 }
 
-export interface ReconnectingLinkOptions extends LinkContext {
+export interface ReconnectingLinkOptions extends LinkContext, Pick<MqttConnectionOptions, "encodePacket"> {
   readonly clientId: string;
   readonly backoff: BackoffLimits;
   readonly filters?: readonly string[];
@@ -117,6 +117,7 @@ export class ReconnectingLink {
       ...(retainedWill === undefined ? {} : { retainedWill }),
       ...(will === undefined ? {} : { will }),
       ...(keepAliveSeconds === undefined ? {} : { keepAliveSeconds }),
+      encodePacket: this.#options.encodePacket,
       onMessage,
       onUp: () => {
         this.#options.logger.info("connected to a voter", { voter: targetAddress(target) });

@@ -4,6 +4,7 @@ import type { Endpoint } from "#lib/endpoint.ts";
 import { nodeOfVoter } from "#lib/voter-id.ts";
 import type { VoterChannel, VoterId, VoterTransport } from "#replication/ports.ts";
 import { boardsReturnMs, voterBackoff } from "../link-limits.ts";
+import { encodePublishPacket } from "../publish-packet.ts";
 import { type LinkContext, ReconnectingLink } from "../reconnecting-link.ts";
 import { encodeAnnouncement, readHome, toKeyTag } from "./announcement.ts";
 import { PresentVoters } from "./present-voters.ts";
@@ -60,6 +61,7 @@ export class SharedVoterLink implements VoterTransport {
       logger: logger.with({ link: "shared" }),
       clientId: `voter/${self}/${start}`,
       backoff: voterBackoff,
+      encodePacket: encodePublishPacket,
       filters: voterFilters(fleet, self),
       retainedWill: this.#hereTopic,
       onMessage: (topic, payload, isRetained) => this.#handleMessage(topic, payload, isRetained),
