@@ -9,6 +9,7 @@ export const healthRowSchema = z.object({
   remedy: z.string().meta({ description: "What to do." }),
   // An unknown condition, which a later release may add, is read as Degraded.
   condition: z.enum(faultConditions).catch("Degraded").meta({ description: "The Node's condition that shows it." }),
+  subjects: z.array(z.string()).optional().meta({ description: "The names of the objects that it concerns." }),
   isCritical: z.boolean().optional().meta({ description: "Whether the board loses data, or is about to." }),
   since: z.iso.datetime().meta({ description: "When the fault began, by the board's clock." }),
 }) satisfies z.ZodType<HealthRow>;

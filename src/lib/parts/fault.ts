@@ -19,6 +19,8 @@ export interface Fault {
   /** What to do, as a command wherever there is one. */
   readonly remedy: string;
   readonly condition: FaultCondition;
+  /** The names of the objects that it concerns, for programs that need them. */
+  readonly subjects?: string[] | undefined;
   /** Whether the board is losing data, or is about to. */
   readonly isCritical?: boolean | undefined;
   /** True if the fault is already confirmed, so that it is shown and cleared without the usual delay. */

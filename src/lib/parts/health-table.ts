@@ -179,8 +179,18 @@ function keyOf(part: string, { reason, condition }: Fault): string {
   return `${part} ${reason} ${condition}`;
 }
 
-function toRow(part: string, { reason, message, remedy, condition, isCritical }: Fault, since: string): HealthRow {
-  return { part, reason, message, remedy, condition, ...(isCritical === true && { isCritical }), since };
+function toRow(part: string, fault: Fault, since: string): HealthRow {
+  const { reason, message, remedy, condition, subjects, isCritical } = fault;
+  return {
+    part,
+    reason,
+    message,
+    remedy,
+    condition,
+    ...(subjects && { subjects }),
+    ...(isCritical === true && { isCritical }),
+    since,
+  };
 }
 
 function shortenMessage(message: string): string {

@@ -73,9 +73,7 @@ export class DeviceWatch implements Part {
     const all = Array.from(this.#devices);
     if (all.length === 0) return {};
     const isAwaited = all.some(([name, { match }]) => match.files.size === 0 && isWanted(name));
-    const unusable = all.flatMap(([name, { match }]) =>
-      match.unusable ? `${notOfferedMessage(name)}: ${match.unusable}` : [],
-    );
+    const unusable = all.flatMap(([name, { match }]) => (match.unusable ? { name, cause: match.unusable } : []));
     return {
       faults: unusable.length === 0 ? [] : [unusableDeviceFault(unusable)],
       againMs: msUntilNextInterval(clock, isAwaited ? pulseMs / 4 : pulseMs),
@@ -154,10 +152,11 @@ function fileInstancesKey({ files }: Match): string {
   return Array.from(files.values(), ({ number, instance }) => `${number} ${instance}`).join();
 }
 
-function unusableDeviceFault(causes: readonly string[]): Fault {
+function unusableDeviceFault(devices: readonly { readonly name: string; readonly cause: string }[]): Fault {
   return {
     reason: "DeviceUnusable" satisfies typeof unusableReason,
-    message: causes.join("; "),
+    message: devices.map(({ name, cause }) => `${notOfferedMessage(name)}: ${cause}`).join("; "),
+    subjects: devices.map(({ name }) => name),
     remedy: 'see "bramble devices", and name the device again with "bramble devices name --replace"',
     condition: "Degraded",
     isSteady: true,

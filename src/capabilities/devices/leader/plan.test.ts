@@ -78,11 +78,16 @@ it("says where a device is, or why it is nowhere", () => {
   expect(said(board("a"), board("b has"))).toBe("plugged into b");
   expect(said(board("a"))).toBe('no board has USB 10c4:ea60, serial number "A"');
   expect(said(board("a away has"))).toBe("last seen on a, which is not ready");
-  const message = `${notOfferedMessage("other")}: no; ${notOfferedMessage("zigbee")}: 2 devices match it`;
-  const health = healthText([
-    { part: "devices", reason: unusableReason, message, remedy: "", condition: "Degraded", since: now },
-  ]);
-  expect(said(board("a", { [healthAnnotation]: health }))).toBe(
-    "on a, the Device zigbee is not offered: 2 devices match it",
-  );
+  const message = `${notOfferedMessage("zigbee")}: 2 devices match it`;
+  const row = {
+    part: "devices",
+    reason: unusableReason,
+    message,
+    remedy: "",
+    condition: "Degraded",
+    since: now,
+  } as const;
+  const saidWith = (subjects: string[]) => said(board("a", { [healthAnnotation]: healthText([{ ...row, subjects }]) }));
+  expect(saidWith(["zigbee"])).toBe("on a, the Device zigbee is not offered: 2 devices match it");
+  expect(saidWith(["other"])).toContain("no board has");
 });

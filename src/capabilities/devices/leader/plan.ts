@@ -12,7 +12,7 @@ import { otherAllocatable } from "#api/rules/scheduling/resource-demand.ts";
 import { hasSpace } from "#api/rules/scheduling/shortages.ts";
 import { toleratesTaints } from "#api/rules/scheduling/taints.ts";
 import type { Device } from "../contract/device.ts";
-import { notOfferedMessage, unusableReason } from "../contract/device-access.ts";
+import { unusableReason } from "../contract/device-access.ts";
 import { describeDeviceMatch, missingReason, pluggedCondition } from "../contract/device-match.ts";
 import { deviceResourceName } from "../contract/device-names.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";
@@ -42,9 +42,10 @@ function explainDeviceAbsence(
 ): { readonly reason: string; readonly message: string } {
   const { metadata, spec } = device;
   for (const node of nodes) {
-    const row = healthOf(node).find(({ reason }) => reason === unusableReason);
-    const cause = row?.message.split("; ").find((text) => text.startsWith(`${notOfferedMessage(metadata.name)}:`));
-    if (cause !== undefined) return { reason: unusableReason, message: `on ${node.metadata.name}, ${cause}` };
+    const row = healthOf(node).find(
+      ({ reason, subjects }) => reason === unusableReason && subjects?.includes(metadata.name),
+    );
+    if (row !== undefined) return { reason: unusableReason, message: `on ${node.metadata.name}, ${row.message}` };
   }
   const [offline] = sortedNodeNames(nodes.filter((node) => !isReady(node) && offersDevice(node, device)));
   if (offline !== undefined) return { reason: "BoardNotReady", message: `last seen on ${offline}, which is not ready` };

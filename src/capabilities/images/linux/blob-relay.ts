@@ -65,7 +65,7 @@ export function createRelays(options: RelayOptions): OpenRelay {
     } catch (thrown) {
       signal.throwIfAborted();
       probes.delete(peer.address);
-      // The voter or the peer may be too old to relay, and the mesh may only be slow.
+      // The voter's API may be closed to this site, and the mesh may only be slow.
       const isPeerAway = thrown instanceof ApiError && thrown.code === 503;
       if (used.kind === "mqttPort" && !isPeerAway) return undefined;
       const message = `${peer.name} answers neither in the mesh nor through the voter: ${messageOf(thrown)}`;

@@ -7,8 +7,8 @@ import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
 import { inParallel } from "#lib/in-parallel.ts";
+import { listMovedConfigMaps } from "#migrations/contract/moved-variables.ts";
 import type { Converted } from "../convert/convert-project.ts";
-import { listMovedConfigMaps } from "../convert/moved-variables.ts";
 import { possibleClaimNames } from "../separate-project.ts";
 import { isClaimObject, workloadKinds } from "../workload-data.ts";
 

@@ -1,6 +1,7 @@
 /** Adapts a converted project to the current objects of its namespace, for the command line and the dashboard. */
 
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { keepMovedVariables } from "#migrations/contract/moved-variables.ts";
 import { findAbandonedData } from "../left-data.ts";
 import { chooseServiceNames } from "../name-services.ts";
 import { ComposeError, type Note } from "../notes.ts";
@@ -12,7 +13,6 @@ import type { ServiceNames } from "./conversion.ts";
 import type { Converted } from "./convert-project.ts";
 import { explainDataMove } from "./data-place.ts";
 import { keepLiveSelector } from "./live-selector.ts";
-import { keepMovedVariables } from "./moved-variables.ts";
 
 export interface FitOptions {
   /** The claims and workloads of the project's namespace, and other objects with the names of its objects. */

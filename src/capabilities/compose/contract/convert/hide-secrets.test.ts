@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
+import { listMovedConfigMaps } from "#migrations/contract/moved-variables.ts";
 import { converted, loaded } from "#test/support/capabilities/compose/contract/converted.ts";
 import { convertProject } from "./convert-project.ts";
 import { adaptProjectToNamespace } from "./fit-project.ts";
-import { listMovedConfigMaps } from "./moved-variables.ts";
 
 const variables = 'PW=hunter2\nQUOTED="it\'s"\nWEB_PORT=81\nOFF=false';
 

@@ -1,6 +1,6 @@
 /**
  * What voters tell each other about charts. A voter that was away, or is new, lacks samples. It asks the others for a series
- * when somebody looks at it, so charts that nobody reads cost no traffic. Earlier releases ignore these messages.
+ * when somebody looks at it, so charts that nobody reads cost no traffic.
  */
 import { z } from "zod";
 import { type Clock, endsWithin } from "#lib/clock.ts";

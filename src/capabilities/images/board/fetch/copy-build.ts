@@ -29,7 +29,7 @@ export async function checkStoredBuild({ store, catalogue }: BoardBlobs, root: B
   };
 }
 
-/** A board stores a release for itself. Other images it stores for the fleet, whose boards may lack the base of a stand-in. */
+/** A board stores a release for itself. Other images it stores for the fleet, and only the original layers count as a copy. */
 const takesStandIns = ({ image }: BuildToStore) => image !== undefined && isReleaseImage(image);
 
 /** Fetches the missing blobs from the boards in `holders`. */

@@ -1,4 +1,8 @@
-/** Keeps the variables that the dashboard or `bramble values` has moved to a ConfigMap, where boards can have their own values. */
+/**
+ * Up to release 0.9.0, a Compose variable with values for single boards moved to a ConfigMap. Another place would restart
+ * the pods, and lose those values. So an apply keeps the reference.
+ */
+
 import { textOfBase64 } from "#api/meta/base64.ts";
 import { isPlainObject } from "#api/meta/schema.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
@@ -8,7 +12,7 @@ import {
   type TemplateContainer,
   unescapeDollars,
 } from "#api/rules/template-containers.ts";
-import { nameVariablesObject } from "#capabilities/rollouts/contract/values/variant.ts";
+import { hashName } from "#lib/hash-name.ts";
 
 /** A variable whose value is in a Secret of the project, and that goes into a ConfigMap all the same. */
 export interface ReadableVariable {
@@ -18,10 +22,15 @@ export interface ReadableVariable {
   readonly isNew: boolean;
 }
 
+function nameConfigMap(owner: string): string {
+  const short = owner.length <= 53 ? owner : `${owner.slice(0, 42).replace(/[.-]+$/, "")}-${hashName(owner)}`;
+  return `${short}-variables`;
+}
+
 /** Returns the variables of a live container that refer to its own ConfigMap, by the name of that. */
 function findMovedVariables(workload: string, container: TemplateContainer | undefined) {
   // The workload may have had another number of containers when the variable was moved.
-  const ownNames = [1, 2].map((count) => nameVariablesObject(workload, container?.name ?? "", count));
+  const ownNames = [workload, `${workload}-${container?.name ?? ""}`].map(nameConfigMap);
   const moved = (container?.env ?? []).filter(({ valueFrom }) =>
     ownNames.includes(valueFrom?.configMapKeyRef?.name ?? ""),
   );
