@@ -85,13 +85,16 @@ const reasons = {
 
 const tests = "\\.test\\.ts$";
 const capability = "^src/capabilities/([^/]+)/";
+/** The two folders that may name earlier releases (docs/design/migrations.md). */
+const earlier = "^src/(migrations|previous-release)/";
+const earlierContracts = `${earlier}contract/`;
 
 const noRoomBut = (room, allowed) => ({
   name: `${room}-imports`,
   severity: "error",
   comment: `${reasons[room]}. Allowed: ${allowed.join(", ") || "nothing"}. Put the port in ${room}, its implementation in platform, and join them in daemon.`,
   from: { path: `^src/${room}/`, pathNot: tests },
-  to: { path: "^src/", pathNot: `^src/(${[room, ...allowed, "capabilities"].join("|")})/` },
+  to: { path: "^src/", pathNot: [`^src/(${[room, ...allowed, "capabilities"].join("|")})/`, earlierContracts] },
 });
 
 /** `linux` joins the other sides of its capability with the system, so it may import them. */
@@ -106,6 +109,7 @@ const noSideBut = (side, allowed) => ({
     pathNot: [
       `^src/(${allowed.join("|")})/`,
       "^src/capabilities/[^/]+/contract/",
+      earlierContracts,
       `^src/capabilities/$1/(${ownSides(side)})/`,
     ],
   },
@@ -215,8 +219,15 @@ export default {
       name: "only-lists-import-capabilities",
       severity: "error",
       comment: "A room declares what a capability can add to it. The capability joins by one line in src/daemon/lists.",
-      from: { path: "^src/", pathNot: ["^src/(capabilities|daemon/lists)/", tests] },
+      from: { path: "^src/", pathNot: ["^src/(capabilities|daemon/lists)/", earlier, tests] },
       to: { path: "^src/capabilities/" },
+    },
+    {
+      name: "earlier-contracts-imports",
+      severity: "error",
+      comment: "Every room may import these contracts, so they import only what every contract may.",
+      from: { path: earlierContracts, pathNot: tests },
+      to: { path: "^src/", pathNot: [`^src/(${sides.contract.join("|")})/`, earlierContracts] },
     },
     {
       name: "nobody-imports-daemon",
@@ -229,7 +240,7 @@ export default {
       name: "adapters-are-handed-in",
       severity: "error",
       comment: "Adapters are handed in by daemon. Import the port's type from the room that declares it.",
-      from: { path: "^src/", pathNot: ["^src/(daemon|platform)/", `${capability}linux/`, tests] },
+      from: { path: "^src/", pathNot: ["^src/(daemon|platform)/", `${capability}linux/`, earlier, tests] },
       to: { path: "^src/platform/" },
     },
     {

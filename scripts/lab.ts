@@ -21,10 +21,10 @@ const number = (text: string): number => {
   return value;
 };
 
-/** `b2,b3=179ae1f9`, added to the earlier choices. */
+/** `b2,b3=5379f143`, added to the earlier choices. */
 function builds(text: string, earlier: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
   const [, boards, revision] = /^(.+)=(.+)$/.exec(text) ?? [];
-  if (boards === undefined || revision === undefined) throw new InvalidArgumentError("it must be like b2,b3=179ae1f9");
+  if (boards === undefined || revision === undefined) throw new InvalidArgumentError("it must be like b2,b3=5379f143");
   return { ...earlier, ...Object.fromEntries(boards.split(",").map((board) => [board, revision])) };
 }
 

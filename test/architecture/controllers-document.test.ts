@@ -10,7 +10,7 @@ const declaredName = /(?:defineController\(context, \{|new Controller\(\{ \.\.\.
 const passedName = /\b(?:condition|replica|rollout)Controller\(\s*\w+,\s*\w+,\s*"([^"]+)"/g;
 
 it("the table in docs/design/controllers.md lists every controller, and no other", () => {
-  const source = globSync("src/{capabilities/*/leader,controllers,scheduler}/**/*.ts", { cwd: root })
+  const source = globSync("src/{capabilities/*/leader,controllers,migrations,scheduler}/**/*.ts", { cwd: root })
     .filter((path) => !path.endsWith(".test.ts"))
     .map(read)
     .join("\n");

@@ -14,9 +14,8 @@ describe("the room map", { timeout: 120_000 }, () => {
     const told = Object.fromEntries(
       rows.map(([, room = "", imports = ""]) => [room, [...imports.matchAll(/`([a-z-]+)`/g)].map((match) => match[1])]),
     );
-    const { platform, daemon, ...ruled } = told;
-    expect(platform).toBeDefined();
-    expect(daemon).toBeDefined();
+    const { platform, migrations, "previous-release": previous, daemon, ...ruled } = told;
+    expect([platform, migrations, previous, daemon]).not.toContain(undefined);
     expect(ruled).toEqual(rooms);
   });
 

@@ -12,11 +12,11 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { nodeResource } from "#api/kinds/node.ts";
 import { runLongCommand } from "#platform/host/run-command.ts";
 import { brambleProcess, bytesToStorage } from "./bramble-process.ts";
-import { lastRelease } from "./earlier-releases.ts";
 import { upLab } from "./lab.ts";
 import { makeBuild, ownBuild, programOf } from "./lab-builds.ts";
 import { readinessOf } from "./lab-fleet.ts";
 import { addLabUser } from "./lab-user.ts";
+import { lastRelease } from "./last-release.ts";
 import { removeLab } from "./remove-lab.ts";
 
 const name = "test-idle-shops";

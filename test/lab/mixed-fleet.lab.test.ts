@@ -1,5 +1,5 @@
 /**
- * A fleet of an earlier release is upgraded board by board, and one board goes back.
+ * A fleet of the last release is upgraded board by board, and one board goes back.
  *
  * @module-tag long
  */
@@ -7,13 +7,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runCommand } from "#platform/host/run-command.ts";
-import { earlierReleases, systemsOfMixedFleets as systems } from "./earlier-releases.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { askFromPod, containersOn, podsOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { ownBuild } from "./lab-builds.ts";
 import { boardPaths } from "./lab-names.ts";
+import { lastRelease } from "./last-release.ts";
 import { removeLab } from "./remove-lab.ts";
 import { waitUntil } from "./wait-until.ts";
 
@@ -22,14 +22,9 @@ const boards = ["b1", "b2", "b3"];
 const sample = join(import.meta.dirname, "../../config/samples/hello-daemonset.yaml");
 const configMaps = "/api/v1/namespaces/default/configmaps";
 const policy = "apiVersion: bramble.io/v1\nkind: RolloutPolicy\nmetadata: {name: careful}\nspec: {}\n";
-const copiedClaim = JSON.stringify({
-  apiVersion: "v1",
-  kind: "PersistentVolumeClaim",
-  metadata: { name: "data", annotations: { "bramble.io/copies": "1" } },
-  spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Mi" } } },
-});
 
-describe.each(earlierReleases)("a fleet of release $release", ({ release, commit }) => {
+describe("a fleet of the last release", () => {
+  const { commit } = lastRelease;
   let lab: Lab;
   let running: string[][];
   const kubectl = (board: string, line: string, input?: string) =>
@@ -70,7 +65,7 @@ describe.each(earlierReleases)("a fleet of release $release", ({ release, commit
   beforeAll(async () => {
     await removeLab(name);
     const builds = Object.fromEntries(boards.map((board) => [board, commit]));
-    lab = await upLab({ name, boards: 3, voters: 3, bramble: true, builds, systems, say: () => {} });
+    lab = await upLab({ name, boards: 3, voters: 3, bramble: true, builds, systems: [], say: () => {} });
     await lab.kubectl(["apply", "-f", sample]);
     await kubectl("b1", "create deployment web --image=bramble/hello:1 --replicas=2");
     await kubectl("b1", "rollout status deployment web --timeout=60s");
@@ -84,23 +79,20 @@ describe.each(earlierReleases)("a fleet of release $release", ({ release, commit
     await expectWork();
   });
 
-  it("refuses a feature that its other voters do not know, and names them", async ({ skip }) => {
-    // Later releases know copies. Not `skipIf`, which would override the tag `long`.
-    skip(!["0.3.0", "0.5.0"].includes(release));
-    await expect(kubectl("b2", "create -f -", copiedClaim)).rejects.toThrow(/on every voter: first upgrade b1, b3/);
-  });
-
   it("works when that voter leads", async () => {
     await bramble("voters transfer b2");
     await expectWork();
   });
 
-  it("takes the new release's kinds when all voters have it", async () => {
+  it("migrates its state only when all voters have the new release", async () => {
+    const isMigrated = () => boards.map(logOf).join().includes("the fleet's state has the current format");
+    await kubectl("b2", "create -f -", policy);
+    expect(isMigrated()).toBe(false);
     for (const board of ["b3", "b1"]) await install(board, ownBuild);
-    for (const manifest of [policy, copiedClaim]) await kubectl("b2", "create -f -", manifest);
+    await waitUntil("the state is migrated", 60_000, isMigrated);
   });
 
-  it("keeps them under a leader that has gone back", async () => {
+  it("works with that state under a leader that has gone back", async () => {
     await install("b3", commit);
     await bramble("voters transfer b3");
     await expectWork();

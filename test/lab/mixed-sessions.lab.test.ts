@@ -5,16 +5,15 @@
  */
 import { describe } from "vitest";
 import { applicationSessions as sessions } from "./application-sessions.ts";
-import { earlierReleases, systemsOfMixedFleets as systems } from "./earlier-releases.ts";
+import { lastRelease } from "./last-release.ts";
 import { playSessions } from "./play-sessions.ts";
 
-describe.each(earlierReleases)("with release $release", ({ commit }) => {
-  describe("as the leader", () => {
-    playSessions(`test-led-by-${commit}`, sessions, { systems, builds: { b1: commit, b3: commit } });
-  });
+const { commit } = lastRelease;
 
-  describe("as the followers", () => {
-    const builds = { b2: commit, b3: commit };
-    playSessions(`test-leads-${commit}`, sessions, { systems, builds, transcriptsOf: commit });
-  });
+describe("with the last release as the leader", () => {
+  playSessions(`test-led-by-${commit}`, sessions, { builds: { b1: commit, b3: commit } });
+});
+
+describe("with the last release as the followers", () => {
+  playSessions(`test-leads-${commit}`, sessions, { builds: { b2: commit, b3: commit }, transcriptsOf: commit });
 });

@@ -1,22 +1,21 @@
 /**
- * A fleet of an earlier release with data is upgraded, and each board goes back and forward again. b1 is the only voter.
+ * A fleet of the last release with data is upgraded, and each board goes back and forward again. b1 is the only voter.
  *
  * @module-tag long
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runCommand } from "#platform/host/run-command.ts";
-import { earlierReleases } from "./earlier-releases.ts";
 import { containersOn } from "./fleet-view.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { makeBuild, ownBuild, programOf } from "./lab-builds.ts";
 import { boardPaths } from "./lab-names.ts";
+import { lastRelease } from "./last-release.ts";
 import { removeLab } from "./remove-lab.ts";
 import { stockFleet } from "./stock-fleet.ts";
 import { waitUntil } from "./wait-until.ts";
 
 const name = "test-upgraded-data";
-const releasesWithTrash = earlierReleases.filter(({ release }) => release >= "0.6.0");
 const boards = ["b1", "b2"];
 const text = "kept since 0.6.0\n";
 const patiently = { timeout: 120_000, interval: 1_000 };
@@ -60,7 +59,8 @@ async function startStockedFleet(released: string): Promise<void> {
   notesVolume = await kubectl("get pvc -n shop notes -o jsonpath={.spec.volumeName}");
 }
 
-describe.each(releasesWithTrash)("a fleet of release $release", ({ commit: released }) => {
+describe("a fleet of the last release", () => {
+  const released = lastRelease.commit;
   beforeAll(() => startStockedFleet(released), 600_000);
   afterAll(() => removeLab(name));
 

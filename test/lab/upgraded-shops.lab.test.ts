@@ -7,16 +7,16 @@ import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { ownBoardOf, perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
 import { describeFleet } from "./describe-fleet.ts";
-import { earlierReleases } from "./earlier-releases.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { ownBuild } from "./lab-builds.ts";
+import { lastRelease } from "./last-release.ts";
 import { removeLab } from "./remove-lab.ts";
 import { Shops } from "./shop/shops.ts";
 import { eventually } from "./wait-until.ts";
 
 const name = "test-upgraded-shops";
 const boards = ["b1", "b2", "b3"];
-const { commit: released = "" } = earlierReleases.find(({ release }) => release === "0.9.0") ?? {};
+const released = lastRelease.commit;
 let lab: Lab;
 let shops: Shops;
 let starts: readonly string[];

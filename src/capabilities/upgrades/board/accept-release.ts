@@ -22,7 +22,9 @@ export function checkOrderedRelease(order: UpgradeOrder, board: Acceptor): Accep
   if (verified.list.version !== version)
     return refused(`the signed file list is of ${verified.list.version}, not of ${version}`);
   if (compareVersions(version, board.running) < 0)
-    return refused(`it runs ${board.running}, and installs no older release: use bramble upgrade back, or a newer one`);
+    return refused(
+      `it runs ${board.running}, and installs only newer releases: use bramble upgrade back, or a newer one`,
+    );
   const file = findReleaseFile(verified.list, target, board);
   if (file !== undefined) return { file };
   const model = target === "program" ? board.architecture : board.compatible;

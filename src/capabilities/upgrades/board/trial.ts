@@ -16,7 +16,7 @@ export interface BoardCondition {
   readonly uptimeMs: number;
 }
 
-/** The board's state before the upgrade. Other releases read this note too, so add only optional fields. */
+/** The board's state before the upgrade. The next release reads this note too, so add only optional fields. */
 const noteSchema = z.object({
   round: z.string().default(""),
   faults: z.array(z.string()).default([]),

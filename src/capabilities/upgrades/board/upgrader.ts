@@ -124,7 +124,7 @@ export class Upgrader {
     };
   }
 
-  /** Rolls back only to the version in the other slot, so an order cannot choose an arbitrary older release. */
+  /** Rolls back only to the version in the other slot, so an order cannot choose just any version. */
   #planRollback(order: UpgradeOrder, slots: Slots, { running, previous }: Installed): Verdict {
     if (previous === undefined || compareVersions(previous, running) > 0)
       return { state: "unfit", message: `it has no version before ${running} to go back to` };
