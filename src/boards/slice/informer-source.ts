@@ -11,11 +11,14 @@ import { secretResource } from "#api/kinds/secret.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { type ReferencedKind, referencesOf } from "#api/pod-references.ts";
+import { versionOfKubelet } from "#api/release-version.ts";
 import { boardsToReclaim } from "#api/rules/volumes/reclaiming.ts";
+import { parseVoterOnlyRecord, voterOnlyRecordName } from "#api/rules/voter-only.ts";
 import { fleetNamesMap } from "#api/services/cluster-dns.ts";
 import { boardLabel } from "#api/volume-names.ts";
 import { oldAndNewObjects } from "#client/define-controller.ts";
 import type { Informer } from "#client/informer.ts";
+import { objectKey } from "#client/object-cache.ts";
 import type { SharedInformers } from "#client/shared-informers.ts";
 import { sameJson } from "#lib/same-json.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
@@ -70,9 +73,16 @@ export function informerSource(
     touch(podsByReference.get(referenceKey(kind, namespace, name)).flatMap(byNodeName));
   const touchNamespace = (namespace = "") => touch(podsByNamespace.get(namespace).flatMap(byNodeName));
   let peers: Peers | undefined;
-  const isOffline = (node: string) =>
-    findCondition(nodes.cache.get(node)?.status.conditions, "Ready")?.status === "Unknown";
-  const relayVoters = () => voters().map((voter) => ({ ...voter, isOffline: isOffline(voter.node) }));
+  const configMaps = informers.for(configMapResource);
+  const describeVoter = (voter: FleetVoter): FleetVoter => {
+    const { status } = nodes.cache.get(voter.node) ?? {};
+    const record = configMaps.cache.get(objectKey({ metadata: voterOnlyRecordName(voter.node) }));
+    const version = status
+      ? versionOfKubelet(status.nodeInfo.kubeletVersion)
+      : record && parseVoterOnlyRecord(record)?.version;
+    return { ...voter, version, isOffline: findCondition(status?.conditions, "Ready")?.status === "Unknown" };
+  };
+  const relayVoters = () => voters().map(describeVoter);
   let knownVoters: readonly FleetVoter[] = [];
   const touchIfVotersDiffer = () => {
     const before = knownVoters;
@@ -80,6 +90,7 @@ export function informerSource(
     if (!sameJson(before, knownVoters)) touchAll();
   };
   nodes.onChange(touchIfVotersDiffer);
+  configMaps.onChange(touchIfVotersDiffer);
 
   pods.onChange((change) => {
     // Skips updates that change nothing for the board, such as its own status reports.

@@ -17,7 +17,7 @@ import {
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { sameJson } from "#lib/same-json.ts";
-import { abilitiesOfVoter } from "#previous-release/contract/announced-abilities.ts";
+import { abilitiesOfVoter } from "#previous-release/contract/voter-abilities.ts";
 import type { SliceObject } from "#protocol/board-link.ts";
 import type { FormerVoters } from "#protocol/recovery-exchange.ts";
 
@@ -40,6 +40,8 @@ export interface FleetVoter {
   readonly isRekeyed?: boolean;
   /** Whether the leader has lost the voter's board, so that other relays come first. */
   readonly isOffline?: boolean;
+  /** The version of its program, if it has reported one. */
+  readonly version?: string | undefined;
 }
 
 /** Converts an object for a slice, keeping all fields except `managedFields`. */
@@ -126,11 +128,11 @@ export function namespaceForBoard(namespace: Namespace): SliceObject {
 export function fleetObject(voters: readonly FleetVoter[], former?: FormerVoters): SliceObject {
   const { ids = [], dismissed = [] } = former ?? {};
   const sorted = voters
-    .map(({ node, address, isRekeyed, isOffline }) => ({
+    .map(({ node, address, isRekeyed, isOffline, version }) => ({
       node,
       address,
       ...(isRekeyed && { isRekeyed }),
-      ...abilitiesOfVoter,
+      ...abilitiesOfVoter(version),
       ...(isOffline && { isOffline }),
     }))
     .sort((a, b) => (a.node < b.node ? -1 : 1));

@@ -28,6 +28,7 @@ import { migrationPart } from "#migrations/migration-part.ts";
 import { formerFoldersPart } from "#migrations/per-board-claims/former-folders-part.ts";
 import { takeOverFormerFolder } from "#migrations/per-board-claims/take-over-folder.ts";
 import type { BoardPart } from "#platform/board/board-part.ts";
+import { oldVotersPart } from "#previous-release/old-voters-part.ts";
 import { boardCertificatesPart } from "../board/parts/certificates.ts";
 import { boardClockPart } from "../board/parts/clock.ts";
 import { connectionTablePart } from "../board/parts/connection-table.ts";
@@ -93,5 +94,6 @@ export const laterParts: readonly BoardPart[] = [
   connectionTablePart,
   upgradePart,
   migrationPart,
+  oldVotersPart,
   boardSettingsPart,
 ];

@@ -1,8 +1,5 @@
 /** Fields that nothing here reads. Without them, release 0.9.0 takes the sender for a program that lacks the ability. */
 
-/** For each voter in a slice. Otherwise a board of 0.9.0 plans other paths than its peers, and loses their packets. */
-export const abilitiesOfVoter = { passesNotes: true } as const;
-
 /** For a board's `hello`. Otherwise a voter of 0.9.0 sends a large slice in one message. */
 export const abilitiesForSlice = { takesParts: true } as const;
 
