@@ -94,7 +94,11 @@ const noRoomBut = (room, allowed) => ({
   severity: "error",
   comment: `${reasons[room]}. Allowed: ${allowed.join(", ") || "nothing"}. Put the port in ${room}, its implementation in platform, and join them in daemon.`,
   from: { path: `^src/${room}/`, pathNot: tests },
-  to: { path: "^src/", pathNot: [`^src/(${[room, ...allowed, "capabilities"].join("|")})/`, earlierContracts] },
+  to: {
+    path: "^src/",
+    // The API server's codec passes every stored object through the migration steps.
+    pathNot: [`^src/(${[room, ...allowed, "capabilities"].join("|")})/`, earlierContracts, "^src/migrations/migrate-object"],
+  },
 });
 
 /** `linux` joins the other sides of its capability with the system, so it may import them. */

@@ -2,7 +2,7 @@
 import { isClaim } from "#api/kinds/kind-guards.ts";
 import type { MutatingStep } from "#apiserver/admission/admission.ts";
 import type { ApiPlugin } from "#apiserver/api-plugin.ts";
-import { holdPurposes } from "#migrations/steps/hold-purposes.ts";
+import { holdPurposes } from "#migrations/steps/08-hold-purposes.ts";
 
 const addHoldPurpose: MutatingStep = (_, { object, subresource }) =>
   isClaim(object) && subresource === undefined ? holdPurposes.migrateObject(object) : object;

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 
 const root = join(import.meta.dirname, "../..");
 const holds = "src/capabilities/volumes/contract/claim-holds.ts";
-const migration = "src/migrations/steps/hold-purposes.ts";
+const migration = "src/migrations/steps/08-hold-purposes.ts";
 
 /** The annotation's value, a variable named `hold`, a hold's `text`, or the text of one of `holdReasons`. */
 const text = String.raw`(?:\[holdAnnotation\]|\bhold\b|\w*[hH]old\w*(?:\([^()]*\))?\??\.text\b|\bholdReasons\.\w+(?:\([^()]*\))?\.text\b)`;

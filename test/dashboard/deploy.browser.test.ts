@@ -7,7 +7,7 @@ import { apiPath, resourceOfKind } from "#api/api-path.ts";
 import { loadedImageName } from "#api/rules/images/pod-images.ts";
 import { setWorkloadStopped } from "#api/rules/stopped-workload.ts";
 import { ApiClient } from "#client/api-client.ts";
-import { formApplications } from "#migrations/steps/form-applications.ts";
+import { formApplications } from "#migrations/steps/06-form-applications.ts";
 import type { Loose } from "#test/support/apiserver/test-api.ts";
 import { administrator as administratorIdentity } from "#test/support/apiserver/test-api.ts";
 import { sampleStatus, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";

@@ -1,11 +1,11 @@
 /** The claims that each board has of a global service's volume, with the real controllers and scheduler. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { ownFeatures } from "#api/declared-features.ts";
 import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
 import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { claimsOfPod } from "#api/pod-claims.ts";
+import { declaredFeatures as ownFeatures } from "#previous-release/contract/declared-features.ts";
 import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 

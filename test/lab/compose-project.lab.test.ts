@@ -10,10 +10,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { runTool } from "#scripts/releasing/run-tool.ts";
 import { changeFiles } from "#test/support/git-server.ts";
-import { lastRelease } from "./earlier-releases.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { brambleProgram } from "./lab-board.ts";
 import { makeBuild, ownBuild, programOf } from "./lab-builds.ts";
+import { lastRelease } from "./last-release.ts";
 import { removeLab } from "./remove-lab.ts";
 
 const name = "test-compose-project";

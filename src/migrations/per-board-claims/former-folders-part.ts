@@ -1,7 +1,9 @@
 /** Tells the leader which namespaces have folders of release 0.9.0 on this board, so that their claims are created there. */
+
 import { listDirectory } from "#agent/volumes/path-exists.ts";
 import { PartLoop } from "#lib/parts/part-loop.ts";
 import { type BoardPart, definePart } from "#platform/board/board-part.ts";
+import { currentFormat } from "../contract/format.ts";
 import { formerFoldersAnnotation, formerFoldersRoot, readFormerFolder } from "../contract/former-folders.ts";
 
 export const formerFoldersPart = createFormerFoldersPart(() => listDirectory(formerFoldersRoot));
@@ -29,6 +31,9 @@ export function createFormerFoldersPart(listNamespaces: () => Promise<readonly s
           .some(({ metadata, spec }) => spec.volumes?.some((each) => readFormerFolder(each, metadata.namespace ?? "")));
       const reconcile = async () => {
         listed = await listNamespaces();
+        // The leader's answer renames the folders, so the board reports them only once its upgrade is confirmed.
+        if (listed.length > 0 && (await context.board.directory.readFormat()).format < currentFormat)
+          return { againMs };
         reporter.node.annotate({ [formerFoldersAnnotation]: listed.toSorted().join(",") });
         return awaitsFolder() ? { againMs } : {};
       };

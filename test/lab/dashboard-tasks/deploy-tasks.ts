@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { formApplications } from "#migrations/steps/form-applications.ts";
+import { formApplications } from "#migrations/steps/06-form-applications.ts";
 import { busyboxFiles, ownArchitecture, writeImage } from "#scripts/write-image.ts";
 import { readFormObjects } from "#test/support/form-objects.ts";
 import { podsOn } from "../fleet-view.ts";

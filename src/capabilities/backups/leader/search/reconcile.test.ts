@@ -5,7 +5,6 @@
 
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { ownFeatures } from "#api/declared-features.ts";
 import type { Position } from "#api/kinds/data-position.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { nodeAffinityForBoard } from "#api/rules/volumes/volume-board.ts";
@@ -24,6 +23,7 @@ import { SharedInformers } from "#client/shared-informers.ts";
 import { runControllers } from "#controllers/start-controllers.ts";
 import { silentLogger } from "#lib/logger.ts";
 import { seededRandom } from "#lib/random.ts";
+import { declaredFeatures as ownFeatures } from "#previous-release/contract/declared-features.ts";
 import type { Mutation } from "#store/types.ts";
 import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
 import { SimulatedBoards } from "#test/support/capabilities/backups/leader/simulated-boards.ts";

@@ -2,7 +2,6 @@
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ownFeatures } from "#api/declared-features.ts";
 import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import type { DiskCalls } from "#capabilities/volumes/board/disk-calls.ts";
 import type { VolumeDirectories } from "#capabilities/volumes/board/volume-directories.ts";
@@ -12,6 +11,7 @@ import type { FilesBoard } from "#capabilities/volumes/linux/files/served-volume
 import { messageOf } from "#lib/errors.ts";
 import { systemClock } from "#platform/host/system-clock.ts";
 import { removeTree } from "#platform/host/volumes/remove-tree.ts";
+import { declaredFeatures as ownFeatures } from "#previous-release/contract/declared-features.ts";
 import { type BoardStream, BoardStreamError, type BoardStreams, type StreamRequest } from "#protocol/board-stream.ts";
 import { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
 import type { TestHttps } from "#test/support/apiserver/test-https.ts";

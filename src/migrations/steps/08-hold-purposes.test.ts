@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { type HoldReason, holdEntries, holdReasons, readHold } from "#capabilities/volumes/contract/claim-holds.ts";
 import { makeClaim } from "#test/support/client/objects.ts";
-import { holdPurposes } from "./hold-purposes.ts";
+import { holdPurposes } from "./08-hold-purposes.ts";
 
 const name = { schedule: "nightly", backup: "0000000a" };
 const heldWith = (annotations: Record<string, string>) => makeClaim("data", { metadata: { annotations } });

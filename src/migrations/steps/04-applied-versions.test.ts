@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { created, kindUnderTest } from "#test/support/api/kind-under-test.ts";
-import { appliedVersions } from "./applied-versions.ts";
+import { appliedVersions } from "./04-applied-versions.ts";
 
 const sources = kindUnderTest("bramble.io/v1", "ManifestSource");
 const entry = (apiVersion: string, kind: string) => ({

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { admissionRuleVersions } from "./admission-rule-versions.ts";
+import { admissionRuleVersions } from "./03-admission-rule-versions.ts";
 
 const { migrateObject } = admissionRuleVersions;
 const rule = (groups: string, versions: string, resources: string) => ({

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { composeExternal } from "./compose-external.ts";
+import { composeExternal } from "./07-compose-external.ts";
 
 const external = "bramble.io/compose-external";
 const rules = { "bramble.io/compose-rules": "4" };

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { boardJobStates } from "./board-job-states.ts";
+import { boardJobStates } from "./10-board-job-states.ts";
 
 it("marks the leader's verdict, but not a miss that a board has reported", () => {
   const boards = [

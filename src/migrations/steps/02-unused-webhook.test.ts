@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { unusedWebhook } from "./unused-webhook.ts";
+import { unusedWebhook } from "./02-unused-webhook.ts";
 
 function definition(conversion: object) {
   const type = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };

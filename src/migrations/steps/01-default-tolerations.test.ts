@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { notReadyTaint, unreachableTaint } from "#api/rules/scheduling/board-taints.ts";
 import { makePod } from "#test/support/client/objects.ts";
-import { defaultTolerations } from "./default-tolerations.ts";
+import { defaultTolerations } from "./01-default-tolerations.ts";
 
 it("gives a pod the tolerations that it lacks, once, and keeps its own", () => {
   const own = { key: notReadyTaint, operator: "Exists" as const };

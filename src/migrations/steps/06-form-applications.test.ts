@@ -10,7 +10,7 @@ import { successBody } from "#client/reply.ts";
 import type { Loose } from "#test/support/apiserver/test-api.ts";
 import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 import { readFormObjects } from "#test/support/form-objects.ts";
-import { formApplications } from "./form-applications.ts";
+import { formApplications } from "./06-form-applications.ts";
 
 const names = ["diary", "plain", "meter", "finder"];
 const core = "/api/v1/namespaces/default";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { mainRolloutFailure } from "./main-rollout-failure.ts";
+import { mainRolloutFailure } from "./09-main-rollout-failure.ts";
 
 it("puts the failure first that the message names", () => {
   const late = { version: "b", cause: "the pod was not Ready within 60 s" };

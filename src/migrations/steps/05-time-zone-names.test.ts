@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { timeZoneNames } from "./time-zone-names.ts";
+import { timeZoneNames } from "./05-time-zone-names.ts";
 
 const { migrateObject } = timeZoneNames;
 const objectOf = (kind: string, spec: object) => ({ apiVersion: "v1", kind, metadata: { name: "a" }, spec });
