@@ -25,6 +25,8 @@ export interface RequestSession {
     out(text: string): void;
     /** Tells the user a step or a warning. */
     err(text: string): void;
+    /** Takes the warnings, if they are shown apart from the steps. Call `warn` instead of this. */
+    warn?(text: string): void;
     /** Runs an action that cleans up after itself. `signal` aborts if the user interrupts it. */
     interruptible<T>(action: (signal: AbortSignal) => Promise<T>): Promise<T>;
   };
@@ -35,6 +37,11 @@ const listSchema = z.object({ items: z.array(z.looseObject({})) });
 export const askEveryMs = 500;
 /** Time for a voter to restart, or for the voters to elect a leader. */
 const voterMsMax = 60_000;
+
+export function warn(io: Pick<RequestSession["io"], "err" | "warn">, text: string): void {
+  if (io.warn === undefined) io.err(`Warning: ${text}\n`);
+  else io.warn(text);
+}
 
 export async function read<T extends ApiObject>(
   session: RequestSession,

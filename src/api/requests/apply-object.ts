@@ -1,7 +1,9 @@
 /** Server-side apply, and the choice of what to prune afterwards, for commands, pages and sources. */
+
 import { type PlainObject, plainObjectSchema } from "../rules/manifests/manifest-object.ts";
 import { planPrune, sourceAnnotation } from "../rules/manifests/plan-prune.ts";
 import type { SendRequest } from "../send-request.ts";
+import { warn } from "../typed-requests.ts";
 import { withinNamespaceQuery } from "../within-namespace.ts";
 import { formatPlainName } from "./plain-objects.ts";
 
@@ -43,7 +45,7 @@ export function chooseLeftovers(
   listed: readonly PlainObject[],
   present: readonly PlainObject[],
   fieldManager: string,
-  print: (line: string) => void,
+  io: Parameters<typeof warn>[0],
 ): readonly PlainObject[] {
   const candidates = listed
     .filter((live) => wasApplied(live, fieldManager))
@@ -51,7 +53,7 @@ export function chooseLeftovers(
     .sort((one, other) => (one.shown < other.shown ? -1 : 1));
   const { remove, spare } = planPrune(candidates, new Set(present.map(({ metadata }) => metadata.uid)));
   for (const { shown } of spare)
-    print(`Warning: ${shown} has left the manifests, and is not pruned: delete it when it is no longer needed\n`);
+    warn(io, `${shown} has left the manifests, and is not pruned: delete it when it is no longer needed`);
   return remove.map(({ live }) => live);
 }
 

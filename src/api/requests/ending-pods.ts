@@ -1,4 +1,5 @@
 /** Follows the pods that a command or page has ended. It waits for no board that is away, but names each. */
+
 import { formatBoardNames } from "#lib/board-names.ts";
 import { apiPath } from "../api-path.ts";
 import type { Node } from "../kinds/node.ts";
@@ -12,6 +13,7 @@ import {
 } from "../rules/unheard-boards.ts";
 import { httpStatus, ignoreStatus } from "../send-request.ts";
 import type { RequestSession } from "../typed-requests.ts";
+import { warn } from "../typed-requests.ts";
 import { findObject, listObjects } from "./plain-objects.ts";
 
 export const checkBoardsEveryMs = 3_000;
@@ -83,7 +85,7 @@ export class EndingPods {
     this.#checked = remaining;
     this.#checkedMs = this.#session.io.nowMs();
     const unnamed = this.#away.filter((board) => !this.#named.has(board));
-    if (unnamed.length > 0) this.#session.io.err(`Warning: ${describeUnheardBoards(unnamed)}\n`);
+    if (unnamed.length > 0) warn(this.#session.io, describeUnheardBoards(unnamed));
     for (const board of unnamed) this.#named.add(board);
   }
 }

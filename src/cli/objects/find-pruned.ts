@@ -47,6 +47,6 @@ export async function findObjectsToPrune(
   });
   if (hidden.size > 0)
     session.io.err(`Warning: kinds that you may not list are not pruned, such as ${[...hidden].sort()[0]}\n`);
-  const leftovers = chooseLeftovers(listed, applied, fieldManager, session.io.err);
+  const leftovers = chooseLeftovers(listed, applied, fieldManager, session.io);
   return withoutNeededValues(session.request, leftovers, session.io.err, applied);
 }

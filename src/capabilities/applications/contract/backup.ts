@@ -9,7 +9,7 @@ import { findPodTemplate } from "#api/rules/applications/object-uses.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { ownBoardOf, perBoardVolumeOf } from "#api/rules/volumes/per-board-claims.ts";
 import { hasStatus, httpStatus } from "#api/send-request.ts";
-import { list, type RequestSession, read } from "#api/typed-requests.ts";
+import { list, type RequestSession, read, warn } from "#api/typed-requests.ts";
 import { type BackupSchedule, backupScheduleResource } from "#capabilities/backups/contract/backup-schedule.ts";
 import { isPathSelected, isSelectedForBackup } from "#capabilities/backups/contract/claim-backup.ts";
 import { noScheduleText, requestBackup } from "#capabilities/backups/contract/request-backup.ts";
@@ -69,7 +69,7 @@ export async function backUpApplication(
     await requestBackup(session, name);
     requireSavedBoard(await read(session, backupScheduleResource, name), application);
     for (const { path } of folders.filter(({ boards }) => boards.length === 0))
-      session.io.err(`Warning: the folder ${path} is not in this backup, because no pod mounts it now\n`);
+      warn(session.io, `the folder ${path} is not in this backup, because no pod mounts it now`);
   } catch (cause) {
     if (!hasStatus(cause, httpStatus.forbidden)) throw cause;
     throw new UsageError(

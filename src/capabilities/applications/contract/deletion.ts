@@ -11,7 +11,7 @@ import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { describeUnheardBoards } from "#api/rules/unheard-boards.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
-import { askEveryMs, find, type RequestSession, withoutServerWarnings } from "#api/typed-requests.ts";
+import { askEveryMs, find, type RequestSession, warn, withoutServerWarnings } from "#api/typed-requests.ts";
 import { projectLabel } from "#capabilities/compose/contract/annotations.ts";
 import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
 import { sharedWithAnnotation } from "#capabilities/ingress/contract/sharing.ts";
@@ -182,7 +182,7 @@ async function waitForPods(session: RequestSession, { pods, unheardBoards }: Del
   });
   await ending.finish();
   if (late !== undefined)
-    session.io.err(`Warning: the pod ${late.metadata.name} has not ended yet. It ends when its board is online.\n`);
+    warn(session.io, `the pod ${late.metadata.name} has not ended yet. It ends when its board is online.`);
 }
 
 /** Pods are not parsed, because their schema is too large for the dashboard. */

@@ -1,8 +1,10 @@
 /** Finds what keeps an application as it describes it: a ManifestSource, Helm, or a controller. */
+
 import { findOrigin, type Origin } from "#api/requests/find-origin.ts";
 import type { Application } from "#api/rules/applications/find-applications.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
+import { warn } from "#api/typed-requests.ts";
 import { UsageError } from "#lib/errors.ts";
 
 async function findOwner(session: RequestSession, { workloads }: Application): Promise<Origin | undefined> {
@@ -25,7 +27,7 @@ export async function refuseOwned(session: RequestSession, application: Applicat
   if (owner === undefined) return;
   const { name, namespace } = application;
   const text = `${owner.from} ${owner.advice}`;
-  if (owner.isSuspended) return session.io.err(`Warning: ${text}\n`);
+  if (owner.isSuspended) return warn(session.io, text);
   const helm = owner.isHelm
     ? ` \`helm rollback\` and \`helm uninstall ${name} -n ${namespace}\` undo and delete it.`
     : "";

@@ -1,11 +1,10 @@
 /** The button that lets all applications of a lost board go on elsewhere. */
 import type { KubeApi } from "#dashboard/link/kube-api.ts";
-import { openRequestSession } from "#dashboard/link/request-session.ts";
 import { ActionButton, type Task } from "#dashboard/parts/actions.tsx";
 import { UsageError } from "#lib/errors.ts";
 import { type BoardRecovery, prepareBoardRecovery } from "../contract/lost-board/recover-board.ts";
 import { DialogList } from "./dialog-list.tsx";
-import { showWarning } from "./subject.ts";
+import { openWarningSession } from "./subject.ts";
 
 export function BoardRecoveryButton({ node }: { readonly node: string }) {
   return (
@@ -20,7 +19,7 @@ export function BoardRecoveryButton({ node }: { readonly node: string }) {
 }
 
 async function planRecovery(api: KubeApi, node: string): Promise<Task> {
-  const { steps, left, lost, warnings, run } = await prepareBoardRecovery(openRequestSession(api, showWarning), node);
+  const { steps, left, lost, warnings, run } = await prepareBoardRecovery(openWarningSession(api), node);
   if (steps.length === 0 && lost.length > 0) return planEmptyStart(node, lost);
   if (steps.length === 0)
     throw new UsageError(

@@ -14,7 +14,7 @@ import { useAnswer } from "#dashboard/parts/use-answer.tsx";
 import { findFile, listRecords, type StoredRecord } from "../contract/deleted/deleted-application.ts";
 import { hasDataIn, listTrash } from "../contract/deleted/locate-data.ts";
 import { DialogList } from "./dialog-list.tsx";
-import { showWarning } from "./subject.ts";
+import { openWarningSession } from "./subject.ts";
 
 const askEveryMs = 10_000;
 
@@ -72,7 +72,7 @@ async function listRestorable(api: KubeApi): Promise<readonly StoredRecord[]> {
 async function planRestore(api: KubeApi, record: StoredRecord, onRestored: () => void): Promise<Task> {
   const { name } = record.deleted;
   const { prepareApplicationRestore } = await import("../contract/deleted/restore-application.ts");
-  const session = openRequestSession(api, showWarning);
+  const session = openWarningSession(api);
   const { questions, warnings, run } = await prepareApplicationRestore(session, record, { force: false });
   const confirm = { title: `Restore ${name}?`, details: <DialogList label="Effects" lines={questions} />, warnings };
   return {

@@ -29,9 +29,11 @@ export async function readSubject(
     ({ kind, metadata }) => whole === undefined || (metadata.name === name && resourceOfKind(kind) === type),
   );
   if (found === undefined || workloads.length === 0) throw new UsageError(`${name} does not exist any more.`);
-  return { api, session: openRequestSession(api, showWarning), application: { ...found, name, workloads }, isOwned };
+  return { api, session: openWarningSession(api), application: { ...found, name, workloads }, isOwned };
 }
 
-export function showWarning(line: string): void {
-  if (line.startsWith("Warning: ")) showNotice("warning", line);
+/** Shows the warnings of its steps as notices, and nothing else. */
+export function openWarningSession(api: KubeApi): RequestSession {
+  const session = openRequestSession(api);
+  return { ...session, io: { ...session.io, warn: (text) => showNotice("warning", `Warning: ${text}`) } };
 }

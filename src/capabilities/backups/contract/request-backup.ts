@@ -1,6 +1,7 @@
 /** Starts a run of a BackupSchedule, for commands and pages. */
+
 import { findCondition } from "#api/meta/condition.ts";
-import { askEveryMs, patch, type RequestSession, read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { askEveryMs, patch, type RequestSession, read, retryUntilVoterAnswers, warn } from "#api/typed-requests.ts";
 import { UsageError } from "#lib/errors.ts";
 import { poll } from "#lib/poll.ts";
 import {
@@ -30,7 +31,7 @@ export async function requestBackup(session: RequestSession, name: string): Prom
     if (!isBackupRequested(schedule)) {
       if (status !== "True") throw new UsageError(message ?? "no backup was made");
       const older = findCondition(schedule.status.conditions, olderBackupsCondition)?.message;
-      if (older !== undefined) io.err(`Warning: ${older}\n`);
+      if (older !== undefined) warn(io, older);
       return `Backup ${lastBackup}: ${message}.\n`;
     }
     if (running !== undefined && running !== said) io.err(`${running}\n`);

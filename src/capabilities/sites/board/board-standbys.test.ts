@@ -33,7 +33,7 @@ it("a standby reports a missing image until it has it, fetches a removed one aga
   await site.start();
   const standby = site.get("b2");
   await site.advanceUntil("the image is missing", () => standby.report?.problem?.reason === "ImageMissing");
-  expect(standby.report?.problem?.message).toMatch(/^b2 cannot get the image web:1: .*not found/);
+  expect(standby.report?.problem?.message).toMatch(/^the image web:1 cannot be fetched: .*not found/);
   site.withoutImage.clear();
   await waitForStandby(site);
 

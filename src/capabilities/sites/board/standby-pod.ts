@@ -55,11 +55,10 @@ export class StandbyPod {
   findImageProblem(pod: Pod): StandbyProblem | undefined {
     const missing = imageUsesOf(pod).find(({ image }) => this.#prefetch?.images.has(image) !== true);
     if (missing === undefined) return undefined;
-    const { node } = this.context;
     const state = this.#prefetch?.state ?? "unknown";
     if (typeof state === "string" || state.reason === "Fetching")
-      return { reason: "FetchingImage", message: `${node} is fetching the image ${missing.image}` };
-    return { reason: "ImageMissing", message: `${node} cannot get the image ${missing.image}: ${state.message}` };
+      return { reason: "FetchingImage", message: `the image ${missing.image} is being fetched` };
+    return { reason: "ImageMissing", message: `the image ${missing.image} cannot be fetched: ${state.message}` };
   }
 
   /** Sends what has happened to the pod on this board, and from now on each report at once. */

@@ -64,13 +64,13 @@ export class StandbyPods {
 
   /** Returns why this board could not start the pod now. Undefined if it could, or is not its standby. */
   findProblem(uid: string): StandbyProblem | undefined {
-    const { node, health } = this.#host.board;
+    const { health } = this.#host.board;
     const { pod, standby } = this.#pods.get(uid) ?? {};
     if (pod === undefined) return undefined;
     const fault = health.rows.find(({ condition }) => condition === "Ready");
-    if (fault !== undefined) return { reason: "BoardNotReady", message: `${node} is not Ready: ${fault.message}` };
+    if (fault !== undefined) return { reason: "BoardNotReady", message: `the board is not Ready: ${fault.message}` };
     if (this.#host.isOnBoard(uid))
-      return { reason: "PodStillEnding", message: `${node} is still removing its former containers of the pod` };
+      return { reason: "PodStillEnding", message: "the former containers of the pod are still being removed" };
     return standby?.findImageProblem(pod) ?? this.#claims?.findProblem(pod);
   }
 

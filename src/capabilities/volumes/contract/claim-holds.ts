@@ -16,7 +16,7 @@ import {
   holdPurposeAnnotation,
   holdPurposeRecord,
 } from "#api/rules/volumes/hold-purpose.ts";
-import { find, patch, type RequestSession, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { find, patch, type RequestSession, retryUntilVoterAnswers, warn } from "#api/typed-requests.ts";
 import { holdAnnotation } from "#api/volume-names.ts";
 import { messageOf } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
@@ -132,7 +132,7 @@ export async function releaseHold(
       await patch(session, persistentVolumeClaimResource, claim.metadata, buildHoldPatch(claim, undefined));
   }).catch((thrown: unknown) => {
     const command = formatReleaseCommand(name, namespace);
-    session.io.err(`Warning: pods still wait for ${name} (${messageOf(thrown)}): release it with \`${command}\`\n`);
+    warn(session.io, `pods still wait for ${name} (${messageOf(thrown)}): release it with \`${command}\``);
   });
 }
 

@@ -1,4 +1,5 @@
 /** Promotes the copies of an application's claims, for `bramble volume promote` and for the dashboard. */
+
 import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
@@ -6,7 +7,7 @@ import { findCondition } from "#api/meta/condition.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { formatTime } from "#api/meta/time.ts";
 import { shortDuration } from "#api/printing.ts";
-import { askEveryMs, list, type RequestSession, read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { askEveryMs, list, type RequestSession, read, retryUntilVoterAnswers, warn } from "#api/typed-requests.ts";
 import { UsageError } from "#lib/errors.ts";
 import { poll } from "#lib/poll.ts";
 import { describeLostChanges, listCompleteCopies } from "#protocol/telemetry/data-losses.ts";
@@ -117,10 +118,11 @@ export async function preparePromotion(
   for (const member of members) requirePromotable(session, member, to, flags);
   await printSiblingClaims(session, own, along, left, to);
   for (const companion of companions.filter((one) => !along.includes(one)))
-    io.err(describeCompanionLeft(companion, to));
+    warn(io, describeCompanionLeft(companion, to));
   if (own.known !== undefined && isBackupNewer(own.known, copy))
-    io.err(
-      `Warning: a backup of ${name} is newer than this copy (${shortDuration(own.known.backupAgeMs ?? 0)} old): \`bramble backup restore claim ${name} -n ${namespace} --to ${to} --force\`\n`,
+    warn(
+      io,
+      `a backup of ${name} is newer than this copy (${shortDuration(own.known.backupAgeMs ?? 0)} old): \`bramble backup restore claim ${name} -n ${namespace} --to ${to} --force\``,
     );
   io.out(
     isDataBehind(claim) ? describeDataBehind(claim, board) : describePromotionLoss(own.known, copy, board, io.nowMs()),
@@ -156,7 +158,7 @@ async function prepareOverruling(
   const { board: standby, pod } = getCopyPlan(own.volume)?.standby ?? {};
   const risk = `the standby ${standby} has not answered, and may be running the pod with newer data`;
   if (!force) throw new OptionNeededError("force", risk, "wait until it is back; if it is lost, use --force");
-  session.io.err(`Warning: ${risk}. When it returns, it puts that data aside in a claim of its own.\n`);
+  warn(session.io, `${risk}. When it returns, it puts that data aside in a claim of its own.`);
   const { siblings, companions } = await findTiedClaims(session, own.claim);
   const members = [own, ...siblings, ...companions].filter(
     (member) => member.board === board && getCopyPlan(member.volume)?.standby?.pod === pod,
@@ -239,7 +241,7 @@ async function checkUnseenStandby(
   const risk = `the standby ${standby} is offline, and may be running the pod with newer data`;
   if (!force)
     throw new OptionNeededError("force", risk, "wait until its site is back; if the site is lost, use --force");
-  session.io.err(`Warning: ${risk}. When it returns, it puts that data aside in a claim of its own.\n`);
+  warn(session.io, `${risk}. When it returns, it puts that data aside in a claim of its own.`);
 }
 
 function requirePromotable({ io }: RequestSession, member: Member, to: string, { force }: PromotionOptions): void {
@@ -247,7 +249,7 @@ function requirePromotable({ io }: RequestSession, member: Member, to: string, {
   const damage = findCopyOnBoard(member, to)?.damage;
   if (damage === undefined) return;
   if (!force) throw damagedCopyError(member.name, to, damage);
-  io.err(`Warning: the copy of ${member.name} on ${to} is damaged: ${damage}\n`);
+  warn(io, `the copy of ${member.name} on ${to} is damaged: ${damage}`);
 }
 
 /** Chooses the copy to promote: the newest one on a board that has the most copies of the claim's group. */
@@ -288,18 +290,19 @@ async function printSiblingClaims(
     const command = isLost
       ? `bramble backup restore claim ${name} --to ${to} --force`
       : `bramble volume move ${name} --to ${to}`;
-    io.err(
-      `Warning: the same pods use ${name}, which has no copy on ${to}. They start when it is there, too: \`${command} -n ${claim.metadata.namespace}\`\n`,
+    warn(
+      io,
+      `the same pods use ${name}, which has no copy on ${to}. They start when it is there, too: \`${command} -n ${claim.metadata.namespace}\``,
     );
   }
 }
 
 function describeCompanionLeft({ name, claim, board, copies: [copy], isLost }: Member, to: string): string {
-  const warning = `Warning: the same application uses ${name}, which has no copy on ${to}. It stays on ${board}, so its data is from another moment`;
+  const warning = `the same application uses ${name}, which has no copy on ${to}. It stays on ${board}, so its data is from another moment`;
   const named = `${name} -n ${claim.metadata.namespace}`;
   const command =
     copy === undefined ? `backup restore claim ${named} --to ${to} --only --force` : `volume promote ${named}`;
-  return isLost ? `${warning}. To go on without ${board}: \`bramble ${command}\`\n` : `${warning}\n`;
+  return isLost ? `${warning}. To go on without ${board}: \`bramble ${command}\`` : warning;
 }
 
 /** Requests the promotion of each volume, and waits. */

@@ -8,7 +8,7 @@ import {
   type OrderedClaim,
 } from "#api/kinds/claim-operation.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
-import { askEveryMs, patch, type RequestSession, read, retryUntilVoterAnswers } from "#api/typed-requests.ts";
+import { askEveryMs, patch, type RequestSession, read, retryUntilVoterAnswers, warn } from "#api/typed-requests.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { poll } from "#lib/poll.ts";
 import { adviseOnOperation, explainRefusedHold, explainRefusedOrder, retryAfterConflict } from "./claim-holds.ts";
@@ -210,9 +210,9 @@ class CommandPart {
     try {
       await this.#report(state, signal.aborted ? "the command was interrupted" : messageOf(thrown));
       const { phase, message } = await awaitStatus(this.#session, this.#operation);
-      if (phase === "Halted" || state === "Unknown" || signal.aborted) io.err(`Warning: ${message}\n`);
+      if (phase === "Halted" || state === "Unknown" || signal.aborted) warn(io, message);
     } catch (cause) {
-      io.err(`Warning: pods may still wait (${messageOf(cause)}): the leader ends the operation by itself\n`);
+      warn(io, `pods may still wait (${messageOf(cause)}): the leader ends the operation by itself`);
     }
   }
 

@@ -6,7 +6,7 @@ import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { boardsWithData, reclaimActionOf } from "#api/rules/volumes/reclaiming.ts";
-import { find, list, type RequestSession } from "#api/typed-requests.ts";
+import { find, list, type RequestSession, warn } from "#api/typed-requests.ts";
 import { boardLabel } from "#api/volume-names.ts";
 import type { ClaimName } from "./claim-groups.ts";
 import { ownDiskPath } from "./directory-names.ts";
@@ -97,7 +97,7 @@ export async function listDataOfFiles(session: RequestSession, { namespace, name
 export async function warnOfFullTrash(session: Session, data: readonly TrashedData[]): Promise<void> {
   const { io } = session;
   const warnings = await listFullTrashWarnings(session, data);
-  for (const warning of warnings) io.err(`Warning: ${warning}\n`);
+  for (const warning of warnings) warn(io, warning);
   if (warnings.length === 0 || io.terminalColumns === undefined) return;
   io.err(`Going on in ${graceMs / 1_000} seconds. Ctrl-C stops this, and changes nothing.\n`);
   await io.pause(graceMs);

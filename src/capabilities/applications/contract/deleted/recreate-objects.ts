@@ -9,6 +9,7 @@ import { recreateObject } from "#api/requests/recreate-object.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { applyOrderOf, makesPods } from "#api/rules/manifests/plan-prune.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
+import { warn } from "#api/typed-requests.ts";
 import { withinNamespaceQuery } from "#api/within-namespace.ts";
 import { limitsPods } from "#capabilities/backups/contract/restorable-objects.ts";
 import { hasSameFiles, keptFilesManager, patchPreviousFiles } from "#capabilities/compose/contract/kept-history.ts";
@@ -77,7 +78,7 @@ export async function recreateObjects(
       failed.push(object);
       const isRefused = isLimited && thrown instanceof ApiError && thrown.reason === "Forbidden";
       const remedy = isRefused ? ". To give it your own rights, restore with --force" : "";
-      session.io.err(`Warning: ${formatPlainName(object)} is not restored: ${messageOf(thrown)}${remedy}\n`);
+      warn(session.io, `${formatPlainName(object)} is not restored: ${messageOf(thrown)}${remedy}`);
     }
   }
   if (failed.length > 0)

@@ -57,8 +57,8 @@ export async function prepareFromCopies(
       `the folder ${folders.join(", ")} has no copy (to use the claims' copies without it: \`bramble volume promote ${claims[0].claim.metadata.name} -n ${application.namespace}\`)`,
     );
   const warnings: string[] = [];
-  const note = (text: string) => warnings.push(text.replace(/^Warning: /, "").trimEnd());
-  const quiet = { request: session.request, io: { ...session.io, out() {}, err: note } };
+  const note = (text: string) => warnings.push(text);
+  const quiet = { request: session.request, io: { ...session.io, out() {}, warn: note } };
   const promotions: PreparedPromotion[] = [];
   const starts: { readonly claim: PlacedClaim["claim"]; readonly to: string }[] = [];
   const findPromotion = ({ claim }: PlacedClaim) =>

@@ -14,6 +14,7 @@ import {
   read,
   requireReady,
   retryUntilVoterAnswers,
+  warn,
 } from "#api/typed-requests.ts";
 import { boardLabel, holdAnnotation, selectedNodeAnnotation } from "#api/volume-names.ts";
 import { OptionNeededError, readVolumeOf, type VolumeFlags } from "#capabilities/volumes/contract/claim-operations.ts";
@@ -70,9 +71,7 @@ export async function restoreClaimsTogether(
   if (restore !== undefined) await session.io.interruptible(restore);
   for (const { claim, to } of all) {
     if (flags.to !== undefined && to !== undefined && flags.to !== to && ownBoardOf(claim) === undefined)
-      session.io.err(
-        `Warning: ${claim.metadata.name} stays on ${to}, which is connected: see \`bramble volume move\`\n`,
-      );
+      warn(session.io, `${claim.metadata.name} stays on ${to}, which is connected: see \`bramble volume move\``);
   }
 }
 

@@ -59,11 +59,12 @@ async function pass(ms = 0): Promise<void> {
   }
 }
 
-/** The board connects, and reports these directories and this copy. */
+/** The board connects, and answers the search with these directories and this copy. */
 async function connect(name: string, report: object = {}, copy?: object): Promise<void> {
   await api.send("POST", "/api/v1/nodes", { metadata: { name } });
+  const { items } = (await api.get("/api/v1/persistentvolumeclaims")).body;
   const annotations = {
-    "bramble.io/volumes": JSON.stringify(report),
+    "bramble.io/volumes": JSON.stringify({ search: findSearchOrder(items), ...report }),
     "bramble.io/volume-copies": JSON.stringify(
       copy === undefined ? [] : [[volumeName, { copy: { epoch: 1, ...copy } }]],
     ),
@@ -186,7 +187,7 @@ describe("a claim whose board counts as lost", () => {
   it("goes on with the directory of a board that was not named, also at the backup's own position", async () => {
     await restoreBackup([]);
     await pass(40_000);
-    await connect("b3");
+    await connect("b3", { search: undefined });
     await pass(15_000);
     expect(backupScheduling.isFilledOnBoard(await readClaim())).toBe(false);
     await connect("b3", stray(saved));
@@ -197,11 +198,10 @@ describe("a claim whose board counts as lost", () => {
   it("waits for a slow board until that answers this search, and says so", async () => {
     await restoreBackup([]);
     await connect("b3", { search: "1" });
-    await send("PATCH", "/api/v1/nodes/b3/status", { status: { declaredFeatures: ownFeatures } });
     await pass(600_000);
     expect(await readOutcome()).toMatchObject({ isHeld: true, reason: "WaitingForBoards" });
     expect(findSearchProblem(await readClaim())?.advice).toContain("b3 is connected, but has not reported its data");
-    await connect("b3", { ...stray(written), search: findSearchOrder([await readClaim()]) });
+    await connect("b3", stray(written));
     await pass();
     expect([await readOutcome(), restoreJobs()]).toEqual([{ board: "b3", directory: "5747a1", isHeld: false }, []]);
   });
@@ -209,6 +209,7 @@ describe("a claim whose board counts as lost", () => {
   it("gets its backup after a minute, with its position, if boards have only older data", async () => {
     await restoreBackup([]);
     await connect("b4", stray(earlier));
+    await pass();
     await place("new");
     await pass();
     expect(restoreJobs()).toEqual([]);

@@ -37,7 +37,7 @@ const refusedCertificate = /ALERT_(CERTIFICATE_|BAD_CERTIFICATE|UNKNOWN_CA)/;
 /** Returns the text for people: the destination's host, the cause, and its remedy. */
 export function describeEnd(destination: Destination, end: unknown): string {
   const cause = end instanceof ConnectionEnd ? (end.cause ?? end) : end;
-  if (cause instanceof Error && cause.message === wrongPassword)
+  if (cause instanceof ConnectionEnd && cause.kind === "refused" && loginCodes.includes(cause.code))
     return toConnectionError(destination, new Error(describeRefusedLogin(destination))).message;
   const isCertificate = cause instanceof Error && "code" in cause && refusedCertificate.test(String(cause.code));
   const remedy = 'it requires a valid client certificate: put one into the Secret, as "tls.crt" and "tls.key"';
@@ -77,6 +77,8 @@ const connectionReasons: ReadonlyMap<number, string> = new Map([
 ]);
 
 const notAuthorized = 0x87;
+/** In a DISCONNECT, `notAuthorized` is about a message, and ends the connection as `closed`. */
+const loginCodes: readonly (number | undefined)[] = [0x04, 0x05, 0x86, notAuthorized];
 const versionCodes: readonly number[] = [0x01, 0x84];
 
 /** Explains the reason code of a CONNACK that refuses the connection. */

@@ -8,6 +8,7 @@ import { findObject } from "#api/requests/plain-objects.ts";
 import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
+import { warn } from "#api/typed-requests.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
 import type { Converted } from "../convert/convert-project.ts";
@@ -40,8 +41,9 @@ export async function warnOfVolumesElsewhere(
     for (const { metadata } of all.filter(isNamesake)) {
       const former = projectNameFromKey(metadata.labels?.[projectLabel] ?? "");
       const place = metadata.namespace === former ? "" : ` and -n ${metadata.namespace}`;
-      session.io.err(
-        `Warning: the volume ${fixedNameOf(claim)} begins empty in the namespace ${namespace}, but the claim ${metadata.namespace}/${metadata.name} has data of that name. If you have renamed the project or its folder, take this one down, and apply it with \`name: ${former}\` in its file${place}, which goes on with that data\n`,
+      warn(
+        session.io,
+        `the volume ${fixedNameOf(claim)} begins empty in the namespace ${namespace}, but the claim ${metadata.namespace}/${metadata.name} has data of that name. If you have renamed the project or its folder, take this one down, and apply it with \`name: ${former}\` in its file${place}, which goes on with that data`,
       );
     }
   }
@@ -67,7 +69,7 @@ export async function refuseDataLoss(
         at,
         `${workload.service} would be restarted, but ${unkept.message}. To discard that data, ${force === undefined ? "delete its pod first" : `use ${force}`}`,
       );
-    session.io.err(`Warning: ${workload.service}: ${unkept.message}\n`);
+    warn(session.io, `${workload.service}: ${unkept.message}`);
   }
 }
 

@@ -5,6 +5,7 @@ import { chooseLeftovers } from "#api/requests/apply-object.ts";
 import { withoutNeededValues } from "#api/requests/find-needed-values.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
+import { warn } from "#api/typed-requests.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import { projectKinds } from "../is-compose.ts";
 import { ignoreForbidden, listKind } from "./live-objects.ts";
@@ -19,7 +20,7 @@ export async function findLeftovers(
   const present = listed.filter((live) =>
     objects.some(({ object }) => isNamed(live, object.kind, object.metadata.name)),
   );
-  const leftovers = chooseLeftovers(listed, present, fieldManager, session.io.err);
+  const leftovers = chooseLeftovers(listed, present, fieldManager, session.io);
   return withoutNeededValues(session.request, leftovers, session.io.err);
 }
 
@@ -30,7 +31,7 @@ async function listProjectObjects(session: RequestSession, namespace: string, se
   // A user of one namespace cannot have given the project a Device.
   const hidden = kinds.find((kind, index) => lists[index] === undefined && kind !== "Device");
   if (hidden !== undefined)
-    session.io.err(`Warning: kinds that you may not list are not pruned, such as ${resourceOfKind(hidden)}\n`);
+    warn(session.io, `kinds that you may not list are not pruned, such as ${resourceOfKind(hidden)}`);
   return lists.flatMap((list) => list ?? []);
 }
 

@@ -7,6 +7,7 @@ import { hasStopOrder } from "#api/rules/container-order.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { readWorkloadState } from "#api/rules/workload-state.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
+import { warn } from "#api/typed-requests.ts";
 import type { ConvertOptions } from "../convert/conversion.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import { adaptProjectToNamespace, type FitOptions, findServiceNames } from "../convert/fit-project.ts";
@@ -132,6 +133,6 @@ async function startStoppedWorkloads(
 async function keepFiles(session: RequestSession, secret: PlainObject, isTrusted: boolean): Promise<void> {
   await keepProject(session.request, secret, isTrusted).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
-    session.io.err(`Warning: the dashboard cannot show this version of the Compose file: ${error.message}\n`);
+    warn(session.io, `the dashboard cannot show this version of the Compose file: ${error.message}`);
   });
 }

@@ -130,8 +130,12 @@ it.each<[string, Record<string, Board>, string | undefined]>([
 });
 
 it("shows a standby's own problem, or else why no board could be the standby", () => {
-  const problem = { reason: "CopyMissing", message: "b has no copy of the claim data yet" };
-  expect(plan({ a: calm, b: { ...calm, problem } }).status).toEqual({ ready: false, ...problem });
+  const problem = { reason: "CopyMissing", message: "there is no copy of logs" };
+  expect(plan({ a: calm, b: { ...calm, problem } }).status).toEqual({
+    ready: false,
+    ...problem,
+    message: `on b: ${problem.message}`,
+  });
   expect(plan({ a: calm, b: { ...calm, problem, has: { memory: "500Mi" } } }).status.reason).toBe("NoBoardFits");
 });
 

@@ -246,7 +246,8 @@ function planCancellation(operation: Operation): OperationStep {
 function giveEarlierHoldBack({ claim, progress }: OperationMember): Deed {
   const { earlierAnnotations: annotations, earlierOwner } = progress;
   const earlier = readHold({ metadata: { annotations }, spec: { hold: earlierOwner } });
-  // A hold that keeps its text and names no owner keeps the present one, and would be released as this operation's.
-  const owner = earlier?.owner ?? (earlier?.text === readHold(claim)?.text ? { id: "unknown" } : undefined);
+  // If the hold stays the same and names no owner, admission keeps this operation, whose end would release it.
+  const isSame = earlier?.purpose !== undefined && sameJson(earlier.purpose, readHold(claim)?.purpose);
+  const owner = earlier?.owner ?? (isSame ? { id: "unknown" } : undefined);
   return { type: "setHold", claim, hold: earlier && { ...earlier, owner }, annotations };
 }

@@ -36,7 +36,7 @@ export function findPromotionProblem(members: readonly StandbyMember[], board: s
   const claims = members.map(({ claim }) => claim.name);
   const absent = members.flatMap(({ plan }) => plan.group?.claims ?? []).find((claim) => !claims.includes(claim));
   if (absent !== undefined)
-    return { reason: "CopyMissing", message: `${board} has no copy of ${absent}, which belongs to the same pods` };
+    return { reason: "CopyMissing", message: `there is no copy of ${absent}, which belongs to the same pods` };
   const problem =
     findFailingCopy(members, board) ??
     members.map((member) => findCopyProblem(member, board)).find((one) => one !== undefined);
