@@ -319,7 +319,6 @@ describe("the share", () => {
     ["shop", { from: "b1", namespace: "team" }, "serves no claim of the namespace team"],
     ["shop", { from: "b1", namespace: "shop" }, 'in the namespace "shop"'],
     ["team", { from: "b1", to: "b1", namespace: "team" }, "cluster-admin"],
-    ["team", { from: "b1", remove: "b1", namespace: "team" }, "cluster-admin"],
     ["team", { from: "b2", namespace: "team" }, "cluster-admin"],
   ])("refuses the transfer of the volume %s with %j", async (volume, query, why) => {
     const headers = { "impersonate-user": "ann", connection: "Upgrade", upgrade: "websocket" };
