@@ -1,5 +1,5 @@
 /** The builds of bramble that a lab's board can run: this checkout's, or that of an earlier commit. */
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -57,11 +57,6 @@ export async function prepareSource(root: string): Promise<string> {
     await run("flock", [`${root}.lock`, ...install.split(" ")], { cwd: root });
   }
   return join(root, "node_modules/node/bin/node");
-}
-
-/** The text of a file as it was in a commit. */
-export function fileOf(revision: string, path: string): string {
-  return execFileSync("git", ["show", `${revision}:${path}`], { cwd: repository, encoding: "utf8" });
 }
 
 async function commitOf(revision: string): Promise<string> {

@@ -15,5 +15,5 @@ describe("with the last release as the leader", () => {
 });
 
 describe("with the last release as the followers", () => {
-  playSessions(`test-leads-${commit}`, sessions, { builds: { b2: commit, b3: commit }, transcriptsOf: commit });
+  playSessions(`test-leads-${commit}`, sessions, { builds: { b2: commit, b3: commit } });
 });

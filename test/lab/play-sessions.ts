@@ -7,7 +7,6 @@ import type { DockerRegistry } from "#test/support/docker-registry.ts";
 import { toolsDirectory } from "./kubectl.ts";
 import { type LabRequest, openLab, upLab } from "./lab.ts";
 import { brambleProgram, dockerOf } from "./lab-board.ts";
-import { fileOf } from "./lab-builds.ts";
 import { loadImage } from "./lab-images.ts";
 import { kubeconfigOfNobody } from "./lab-kubeconfig.ts";
 import { startLabRegistry } from "./lab-registry.ts";
@@ -17,7 +16,7 @@ import { leaderOf } from "./leader.ts";
 import { writeRedisImage } from "./redis-image.ts";
 import { removeLab } from "./remove-lab.ts";
 import { playStep } from "./run-transcript.ts";
-import { parseGuide, parseTranscript, type Step, withWaitsOf } from "./transcript.ts";
+import { parseGuide, parseTranscript, type Step } from "./transcript.ts";
 
 const root = join(import.meta.dirname, "../..");
 
@@ -39,10 +38,7 @@ const noPodsEnd: Step = {
 const failuresMax = 3;
 
 /** A fleet of two releases. */
-export interface Mix extends Pick<LabRequest, "builds" | "systems"> {
-  /** The commit whose sessions are played, where the voter that answers has that release's wording. */
-  readonly transcriptsOf?: string;
-}
+export type Mix = Pick<LabRequest, "builds" | "systems">;
 
 /**
  * Declares the tests of `transcripts/<session>.txt`, or of `docs/guides/<session>` where it ends in `.md`, in this order: later ones find what
@@ -50,7 +46,7 @@ export interface Mix extends Pick<LabRequest, "builds" | "systems"> {
  * cables, `visit` for a browser, and `await TEXT FILE`, which waits for a command in the background; its boards b1, b2 and b3
  * stand for 192.168.1.11, .12 and .13, and its name for the fleet `bramble` in topics.
  */
-export function playSessions(lab: string, sessions: readonly string[], { transcriptsOf, ...mix }: Mix = {}): void {
+export function playSessions(lab: string, sessions: readonly string[], mix: Mix = {}): void {
   const home = mkdtempSync(join(tmpdir(), "session-"));
   let env: Record<string, string> = {};
   let registry: DockerRegistry | undefined;
@@ -84,17 +80,14 @@ export function playSessions(lab: string, sessions: readonly string[], { transcr
     const isGuide = session.endsWith(".md");
     const path = isGuide ? `docs/guides/${session}` : `test/lab/transcripts/${session}.txt`;
     const parse = isGuide ? parseGuide : parseTranscript;
-    const today = readFileSync(join(root, path), "utf8");
-    const written = transcriptsOf === undefined ? today : fileOf(transcriptsOf, path);
-    const withRoles = transcriptsOf === undefined ? written : allowControlPlaneRole(written);
-    // The Nodes of two releases show two versions.
-    const text = mix.builds === undefined ? withRoles : withRoles.replaceAll(/\bv1\.\d+\.…/g, "v1.…");
+    const written = readFileSync(join(root, path), "utf8");
+    const text = mix.builds === undefined ? written : allowPreviousRelease(written);
     // Objects that the session before has deleted go before their pods do.
     beforeAll(async () => {
       if (failures < failuresMax) await play(basename(path), noPodsEnd);
     });
     const tags = longSessions.includes(session) ? ["long"] : [];
-    for (const step of withWaitsOf(parse(today), parse(text))) {
+    for (const step of parse(text)) {
       it(`${step.line}: ${step.command.split("\n")[0]}`, { tags }, ({ skip }) => {
         skip(failures >= failuresMax, `${failures} steps before it have failed`);
         const here = { ...step, command: inLab(step.command), expected: step.expected.map(inLab) };
@@ -104,9 +97,9 @@ export function playSessions(lab: string, sessions: readonly string[], { transcr
   });
 }
 
-/** An earlier release also lists the role `control-plane` that a new fleet's voters have. */
-function allowControlPlaneRole(session: string): string {
-  return session.replaceAll(/(Ready\S* +)voter /g, "$1…voter ");
+/** The Nodes of two releases show two versions, and the previous release does not warn this kubectl about Endpoints. */
+function allowPreviousRelease(session: string): string {
+  return session.replaceAll(/\bv1\.\d+\.…/g, "v1.…").replaceAll(/^Warning: v1 Endpoints .*/gm, "…");
 }
 
 /** Starts the lab and returns the variables of a shell that speaks to it. */

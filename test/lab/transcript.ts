@@ -90,15 +90,6 @@ function waitingOf(command: string): Pick<Step, "eventually" | "waitsForSuccess"
   };
 }
 
-/** The steps of an earlier release's session also wait where the same command waits today. */
-export function withWaitsOf(today: readonly Step[], earlier: readonly Step[]): Step[] {
-  const waits = (step: Step) => today.filter(({ command }) => command === step.command).map((each) => each.eventually);
-  return earlier.map((step) => {
-    const occurrence = earlier.filter(({ command }) => command === step.command).indexOf(step);
-    return { ...step, eventually: step.eventually || waits(step)[occurrence] === true };
-  });
-}
-
 /** Whether `output` is what a step expects to see. */
 export function showsExpected(output: string, expected: readonly string[]): boolean {
   const lines = output.split("\n").map(normal).filter(Boolean);

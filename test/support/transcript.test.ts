@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { parseGuide, parseTranscript, showsExpected, withWaitsOf } from "#test/lab/transcript.ts";
+import { parseGuide, parseTranscript, showsExpected } from "#test/lab/transcript.ts";
 
 describe("parseTranscript", () => {
   it("reads commands, what they are given, what they show, and how they end", () => {
@@ -43,11 +43,6 @@ it.each([
 it("a guide's comment does what its reader does by hand", () => {
   const steps = parseGuide("Pull the plug.\n<!-- $ lab kill b3 -->\n<!-- a remark -->");
   expect(steps).toMatchObject([{ line: 2, command: "lab kill b3", expected: [] }]);
-});
-
-it("an earlier release's session waits where today's does", () => {
-  const steps = withWaitsOf(parseTranscript("$? new\n$ a\n$? a"), parseTranscript("$ a\n$ a\n$ old\n$? older"));
-  expect(steps.map(({ eventually }) => eventually)).toEqual([false, true, false, true]);
 });
 
 describe("showsExpected", () => {

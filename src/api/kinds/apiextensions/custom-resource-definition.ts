@@ -17,7 +17,7 @@ import {
 
 const prefix = definitionPrefix.apiextensions;
 
-export const customResourceDefinitionStatusSchema = define(
+const customResourceDefinitionStatusSchema = define(
   `${prefix}.CustomResourceDefinitionStatus`,
   "Whether the kind is served.",
   {

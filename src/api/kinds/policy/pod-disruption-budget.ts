@@ -16,7 +16,7 @@ import { validateCountOrPercent } from "../../validation/share.ts";
 
 const prefix = definitionPrefix.policy;
 
-export const disruptionBudgetSpecSchema = define(
+const disruptionBudgetSpecSchema = define(
   `${prefix}.PodDisruptionBudgetSpec`,
   "How many pods may be unavailable through voluntary disruptions.",
   {
@@ -33,7 +33,7 @@ export const disruptionBudgetSpecSchema = define(
   },
 );
 
-export const disruptionBudgetStatusSchema = define(
+const disruptionBudgetStatusSchema = define(
   `${prefix}.PodDisruptionBudgetStatus`,
   "How many pods may be evicted at the moment.",
   {
