@@ -191,7 +191,7 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
       },
     ],
   },
-  // Each operation holds a claim without looking, and no command notices that another has released it.
+  // A second command relies on the hold that it finds, and goes on after the hold's owner has released the claim.
   "hold-without-owner": {
     firstSeed: 142,
     story: /Two people type at once.*was read while the application wrote/s,
@@ -202,19 +202,14 @@ export const knownFaults: Readonly<Record<string, KnownFault>> = {
         to: "return undefined;\n  const { name, namespace }",
       },
       {
-        file: "src/capabilities/volumes/contract/claim-holds.ts",
-        from: "if (present === undefined) return undefined;",
-        to: "return undefined;",
+        file: "src/capabilities/volumes/contract/run-operation.ts",
+        from: "await giveOrder(",
+        to: "const isRefused = await giveOrder(",
       },
       {
         file: "src/capabilities/volumes/contract/run-operation.ts",
-        from: "work(signal, confirm)",
-        to: "work(signal, async () => {})",
-      },
-      {
-        file: "src/capabilities/volumes/leader/orders/plan-operation.ts",
-        from: "if (earlier === undefined) return { name, state };",
-        to: "return { name, state };",
+        from: "undo: false, command });",
+        to: "undo: false, command }).catch(() => true); if (isRefused && work) return work(signal, async () => {});",
       },
     ],
   },
