@@ -97,7 +97,11 @@ const noRoomBut = (room, allowed) => ({
   to: {
     path: "^src/",
     // The API server's codec passes every stored object through the migration steps.
-    pathNot: [`^src/(${[room, ...allowed, "capabilities"].join("|")})/`, earlierContracts, "^src/migrations/migrate-object"],
+    pathNot: [
+      `^src/(${[room, ...allowed, "capabilities"].join("|")})/`,
+      earlierContracts,
+      "^src/migrations/migrate-object",
+    ],
   },
 });
 
@@ -144,7 +148,8 @@ const packages = {
   store: "zod",
   network: "zod",
   client: "zod|yaml",
-  dashboard: "pretty-bytes|yaml|zod|preact|@preact/signals|uplot|@xterm/xterm|@xterm/addon-fit|@codemirror/[a-z-]+|@lezer/highlight",
+  dashboard:
+    "pretty-bytes|yaml|zod|preact|@preact/signals|uplot|@xterm/xterm|@xterm/addon-fit|@codemirror/[a-z-]+|@lezer/highlight",
 };
 const builtins = {
   apiserver: "https|http|zlib|crypto|stream|net|tls|events",

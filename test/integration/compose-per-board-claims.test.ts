@@ -5,7 +5,7 @@ import { persistentVolumeResource } from "#api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { claimsOfPod } from "#api/pod-claims.ts";
-import { declaredFeatures as ownFeatures } from "#previous-release/contract/declared-features.ts";
+import { declaredFeatures } from "#previous-release/contract/declared-features.ts";
 import { SmallFleet } from "#test/support/boards/small-fleet.ts";
 import { converted } from "#test/support/capabilities/compose/contract/converted.ts";
 
@@ -21,7 +21,7 @@ async function upgrade(
   board: string,
   annotations: Record<string, string> = { "bramble.io/former-folders": "" },
 ): Promise<void> {
-  fleet.boards.get(board)?.reportNode({}, annotations, ownFeatures);
+  fleet.boards.get(board)?.reportNode({}, annotations, declaredFeatures);
   await fleet.pass(200);
 }
 

@@ -10,7 +10,7 @@ import { type Pod, podResource, podSchema } from "#api/kinds/pod.ts";
 import { containerOrderAnnotation } from "#api/rules/container-order.ts";
 import { findSuccessorWait } from "#api/rules/successor-wait.ts";
 import { buildMayStopCondition, stopRequest } from "#capabilities/rollouts/contract/busy/stop-request.ts";
-import { declaredFeatures as ownFeatures } from "#previous-release/contract/declared-features.ts";
+import { declaredFeatures } from "#previous-release/contract/declared-features.ts";
 import { administrator } from "#test/support/apiserver/test-api.ts";
 import { imageOf, RolloutFleet } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
@@ -194,7 +194,7 @@ it.each([
 it("waits in the scheduler for a board of 0.9.0, and warns that it ignores a stop", async () => {
   await declare(
     "b2",
-    ownFeatures.filter((name) => name !== "PerBoardClaims"),
+    declaredFeatures.filter((name) => name !== "PerBoardClaims"),
   );
   await up("unready", "till1");
   await fleet.small.pass(3_000);

@@ -15,7 +15,7 @@ import { lifetimes } from "#lib/lifetimes.ts";
 import { MetricRegistry } from "#lib/metrics.ts";
 import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
 import type { KubeconfigUser } from "#platform/host/clients/read-kubeconfig.ts";
-import { declaredFeatures as ownFeatures } from "#previous-release/contract/declared-features.ts";
+import { declaredFeatures } from "#previous-release/contract/declared-features.ts";
 import { TestHttps } from "#test/support/apiserver/test-https.ts";
 import { testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
 import { copyFixture, describeTree, laterClock } from "#test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
@@ -321,7 +321,7 @@ describe("a put", () => {
     await patch(benchVolumePath, { spec: { move: null } });
     await patch("/api/v1/nodes/b1/status", { status: { declaredFeatures: ["Trash"] } });
     await expect(put("config", "new")).rejects.toThrow("before release 0.8.0: upgrade it");
-    await patch("/api/v1/nodes/b1/status", { status: { declaredFeatures: ownFeatures } });
+    await patch("/api/v1/nodes/b1/status", { status: { declaredFeatures } });
     bench.isOnline = false;
     await expect(put("config", "new")).rejects.toThrow(/on b1, which does not answer .* Start that board/);
   });

@@ -115,7 +115,18 @@ describe.each(streamProtocols)("kubectl over %s", (protocol) => {
 
     it("has a terminal that follows the client's size", async () => {
       const script = 'stty size; until [ "$(stty size)" = "44 122" ]; do sleep 0.05; done; stty size; exit 5';
-      const command = [kubectlProgram, "--kubeconfig", fleet.kubeconfig, "exec", "-it", "web", "--", "sh", "-c", script];
+      const command = [
+        kubectlProgram,
+        "--kubeconfig",
+        fleet.kubeconfig,
+        "exec",
+        "-it",
+        "web",
+        "--",
+        "sh",
+        "-c",
+        script,
+      ];
       const client = spawn("python3", ["-c", clientInTerminal, ...command], { env: kubectl.env });
       const { stdout, code } = await finished(client);
       expect(stdout.toString().split(/\r*\n/u)).toEqual(expect.arrayContaining(["33 111", "44 122"]));

@@ -1,5 +1,5 @@
 /**
- * Releases before 0.9.0 took every zone that `Intl` knows, such as `BST` for Bangladesh. Temporal knows only tzdata's names, so
+ * Releases up to 0.9.0 took every zone that `Intl` knows, such as `BST` for Bangladesh. Temporal knows only tzdata's names, so
  * these become the name of the zone by which they have run.
  */
 import { z } from "zod";
@@ -12,7 +12,7 @@ const policy = z.object({ spec: z.looseObject({ hours: zoned }) });
 
 export const timeZoneNames: ObjectStep = {
   format: 7,
-  kinds: ["CronJob", "BackupSchedule", "RolloutPolicy"],
+  kinds: ["CronJob", "BackupSchedule", "BoardJob", "AlertReceiver", "RolloutPolicy"],
   migrateObject(object) {
     const scheduled = schedule.safeParse(object).data?.spec;
     if (scheduled !== undefined) return { ...object, spec: renameZone(scheduled) };

@@ -1,8 +1,7 @@
 /** Brings `bramble.io/compose-external` of Compose projects to the form that their readers expect. */
+import { externalAnnotation as externalKey } from "#capabilities/compose/contract/annotations.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import type { ObjectStep } from "../step.ts";
-
-const externalKey = "bramble.io/compose-external";
 
 export const composeExternal: ObjectStep = {
   format: 7,

@@ -4,7 +4,7 @@
  */
 
 import { parseTime } from "#api/meta/time.ts";
-import { zonedTime } from "#api/rules/cron-job/time-zone.ts";
+import { findTimeZone, zonedTime } from "#api/rules/cron-job/time-zone.ts";
 import type { SliceOrder } from "../contract/slice-order.ts";
 import { findLatestTime, type NextTime } from "./local-times.ts";
 import { addMisses, addRun, findRunning, type JobRecord, type Reading, type Span } from "./record.ts";
@@ -71,7 +71,7 @@ function followZone(
     return before !== undefined && isRight ? before : { name };
   }
   const lastMs = lastStart?.scheduledMs ?? 0;
-  const sameTimeOfDay = zonedTime(lastMs, before.name).toPlainDateTime().toZonedDateTime(name);
+  const sameTimeOfDay = zonedTime(lastMs, findTimeZone(before.name) ?? name).toPlainDateTime().toZonedDateTime(name);
   return { name, changedMs: Math.max(now.dateMs, sameTimeOfDay.epochMilliseconds) };
 }
 

@@ -190,10 +190,12 @@ export class TelemetryBroker implements TelemetryOutlet {
 
   /** Schedules a check of all readers' rights, since tokens expire and roles change while connections are open. */
   #recheckLater(): void {
-    this.#cancelRecheck = this.#options.clock.after(recheckMs, async () => {
-      this.#cancelRecheck = undefined;
-      await Promise.all(Array.from(this.#readers, (reader) => reader.recheck()));
-      if (this.#readers.size > 0 && this.#cancelRecheck === undefined) this.#recheckLater();
-    });
+    this.#cancelRecheck = this.#options.clock.after(recheckMs, () => void this.#recheck());
+  }
+
+  async #recheck(): Promise<void> {
+    this.#cancelRecheck = undefined;
+    await Promise.all(Array.from(this.#readers, (reader) => reader.recheck()));
+    if (this.#readers.size > 0 && this.#cancelRecheck === undefined) this.#recheckLater();
   }
 }

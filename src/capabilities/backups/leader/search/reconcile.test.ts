@@ -23,7 +23,6 @@ import { SharedInformers } from "#client/shared-informers.ts";
 import { runControllers } from "#controllers/start-controllers.ts";
 import { silentLogger } from "#lib/logger.ts";
 import { seededRandom } from "#lib/random.ts";
-import { declaredFeatures as ownFeatures } from "#previous-release/contract/declared-features.ts";
 import type { Mutation } from "#store/types.ts";
 import { administrator, type Loose, TestApi } from "#test/support/apiserver/test-api.ts";
 import { SimulatedBoards } from "#test/support/capabilities/backups/leader/simulated-boards.ts";

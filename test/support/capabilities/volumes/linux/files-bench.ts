@@ -11,7 +11,7 @@ import type { FilesBoard } from "#capabilities/volumes/linux/files/served-volume
 import { messageOf } from "#lib/errors.ts";
 import { systemClock } from "#platform/host/system-clock.ts";
 import { removeTree } from "#platform/host/volumes/remove-tree.ts";
-import { declaredFeatures as ownFeatures } from "#previous-release/contract/declared-features.ts";
+import { declaredFeatures } from "#previous-release/contract/declared-features.ts";
 import { type BoardStream, BoardStreamError, type BoardStreams, type StreamRequest } from "#protocol/board-stream.ts";
 import { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
 import type { TestHttps } from "#test/support/apiserver/test-https.ts";
@@ -52,7 +52,7 @@ export class FilesBench implements BoardStreams, AsyncDisposable {
     await fleet.send("POST", "/api/v1/namespaces", { metadata: { name: benchClaim.namespace } });
     await fleet.send("POST", "/api/v1/nodes", { metadata: { name: "b1" } });
     const node = (await fleet.get("/api/v1/nodes/b1")).body;
-    const status = { ...node.status, declaredFeatures: ownFeatures };
+    const status = { ...node.status, declaredFeatures };
     await fleet.send("PUT", "/api/v1/nodes/b1/status", { ...node, status });
     const name = volumeName(1);
     const common = { accessModes: ["ReadWriteOnce"], storageClassName: "" };
