@@ -231,6 +231,24 @@ it("a held workload is repaired if it is converted to the same pods", async () =
   expect((await fleet.api.get(`${apps}/deployments/web`)).body.spec).toMatchObject({ replicas: 1, template: before });
 });
 
+it("another leader's copy that cannot be compared waits for a person, and accepting it restarts nothing", async () => {
+  await applyAndUpgrade();
+  const before = await readProject();
+  const status = {
+    projects: null,
+    revision: "0123456789abcdef",
+    appliedTime: new Date(Date.now() + 60_000).toISOString(),
+  };
+  await fleet.api.send("PATCH", `${sourcesPath}/fleet/status`, { status }, mergePatch);
+  await fleet.changeLeader("b2");
+  const said = await fleet.round();
+  expect(said).toMatch(/^Outdated: b2:\S+ cannot be compared/);
+  const [, key = "", revision] = /(bramble\.io\/[a-z-]+)=(\w+)/.exec(said) ?? [];
+  await fleet.api.send("PATCH", `${sourcesPath}/fleet`, { metadata: { annotations: { [key]: revision } } }, mergePatch);
+  expect(await fleet.round()).toContain(held);
+  expect(await readProject()).toEqual(before);
+});
+
 it("keeps the digests that sources have stored", async () => {
   changeFiles(fleet.home, { "shop/compose.yaml": "services: {web: {image: web}}", "shop/.env": "A=1" });
   await fleet.addSource({ folder: fleet.home });

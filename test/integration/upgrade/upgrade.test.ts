@@ -427,7 +427,7 @@ describe("boards check for themselves", () => {
     ["another key", signedRelease("1.1.0", newKey()), () => {}, "is signed with the key"],
     ["a changed list", { list: good.list.replace("1111", "1112") }, () => {}, "was changed"],
     ["no signature", { signature: " " }, () => {}, "is not signed"],
-    ["an older release", signedRelease("0.9.0"), () => {}, "installs no older release"],
+    ["an older release", signedRelease("0.9.0"), () => {}, "installs only newer releases"],
     ["an older release under a newer name", { ...signedRelease("0.9.0"), version: "2.0.0" }, () => {}, "is of 0.9.0"],
     [
       "another architecture",

@@ -67,14 +67,19 @@ export function findApprovalError(snapshot: Snapshot, source: ManifestSource): S
 }
 
 /** A new leader reads the folder on its own board, whose copy may be older than the one that was applied. */
-function findOlderCopyError({ revision, origin, changedMs }: Snapshot, source: ManifestSource) {
+function findOlderCopyError({ revision, origin, changedMs, projects }: Snapshot, source: ManifestSource) {
   const { spec, status } = source;
   const isOtherCopy = origin !== status.origin && status.origin?.endsWith(`:${spec.folder}`) === true;
   if (!isOtherCopy || changedMs === undefined || changedMs >= (parseTime(status.appliedTime ?? "") ?? 0))
     return undefined;
+  // Without records of its projects, the applied revision is made in another way, and says nothing about the files.
+  const problem =
+    projects !== undefined && status.projects === undefined
+      ? `cannot be compared with the manifests that were applied from ${status.origin}. Make sure that it has the same files, and accept it, which restarts no Compose project`
+      : `is older than the manifests that were applied from ${status.origin}. Copy those to every voter, or accept the older ones`;
   return new SourceError(
     "Outdated",
-    `${origin} is older than the manifests that were applied from ${status.origin}. Copy those to every voter, or accept the older ones: ${formatAcceptCommand(source.metadata, revision)}`,
+    `${origin} ${problem}: ${formatAcceptCommand(source.metadata, revision)}`,
     revision,
   );
 }

@@ -173,6 +173,22 @@ it("delays a last will, and lets messages and sessions expire", async () => {
   expect((await connect(lasting)).connack.sessionPresent).toBe(false);
 });
 
+it.each([true, false])(
+  "publishes a delayed will once if a clean start ends its session (offline: %s)",
+  async (isOffline) => {
+    const stored: string[] = [];
+    const { connect, waitForClients } = await startBroker(async ({ payload }) => void stored.push(String(payload)));
+    const will = { topic: "state", payload: Buffer.from("dead"), properties: { willDelayInterval: 30 } };
+    const first = await connect({ ...lasting, will });
+    if (isOffline) {
+      first.socket.destroy();
+      await waitForClients(0);
+    }
+    await (await connect({ ...lasting, clean: true })).subscribe("a");
+    expect(stored).toEqual(["dead"]);
+  },
+);
+
 it("gives a command back to the forwarder if its only subscriber leaves without acknowledging it", async () => {
   const { broker, connect, returned, waitForClients } = await startBroker();
   const deliver = (text: string) =>

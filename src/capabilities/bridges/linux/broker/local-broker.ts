@@ -67,6 +67,7 @@ export class LocalBroker {
         }),
     );
     this.sessions = new Sessions({
+      publishWill: (message, session) => this.publishWill(message, session),
       ...options,
       onDeliveryEnded: (delivery, end, session) => this.#recordEnd(delivery, end, session),
       onDropped: ({ pod }) =>

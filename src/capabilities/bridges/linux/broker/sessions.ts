@@ -29,6 +29,7 @@ export interface Session {
 export interface SessionsOptions {
   readonly clock: Clock;
   readonly onDeliveryEnded: (delivery: Delivery, end: DeliveryEnd, session: Session) => void;
+  readonly publishWill: (message: LastWill["message"], session: Session) => void;
   /** Called when a session is ended because too many have no client. */
   readonly onDropped: (session: Session) => void;
   /** Called when a session that outlives its connection begins, ends, or gets or loses its client. */
@@ -67,6 +68,8 @@ export class Sessions {
     this.find(settings.clientId)?.line?.close({ reason: "sessionTakenOver", text });
     const earlier = this.find(settings.clientId);
     if (earlier === undefined || isClean) {
+      // A delayed will is due when its session ends, but Aedes cancels it at any new connection.
+      if (earlier?.will?.delaySeconds) this.#options.publishWill(earlier.will.message, earlier);
       if (earlier !== undefined) this.#end(earlier);
       return this.#create(settings);
     }

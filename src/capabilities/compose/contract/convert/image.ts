@@ -1,5 +1,7 @@
 /** A service's image, and how to build it. */
+
 import { fullImageName } from "#api/rules/images/image-name.ts";
+import { findBuildOfService } from "#migrations/contract/service-builds.ts";
 import type { Project } from "../load/load-project.ts";
 import type { Place } from "../notes.ts";
 import { resolvePath } from "../project-files.ts";
@@ -67,8 +69,8 @@ function readMountedImage(mount: Value): string | undefined {
 }
 
 /** Makes the build of an image a part of the pod, so that a new one replaces the pod. Returns whether there is a build. */
-export function followBuild(image: string, pod: DraftPod, { options }: Conversion): boolean {
-  const version = options.builds?.get(fullImageName(image));
+export function followBuild(image: string, pod: DraftPod, { options }: Conversion, service?: Value): boolean {
+  const version = options.builds?.get(fullImageName(image)) ?? findBuildOfService(options.builds, service?.key);
   if (version !== undefined) pod.contents.push(version);
   return version !== undefined;
 }
@@ -80,7 +82,7 @@ export function convertImage(service: Value, pod: DraftPod, conversion: Conversi
     throw (service.get("image") ?? service).error(
       `${JSON.stringify(image)} is not the name of an image: if it has a variable, set that in .env`,
     );
-  if (!followBuild(image, pod, conversion) && build !== undefined)
+  if (!followBuild(image, pod, conversion, service) && build !== undefined)
     conversion.note(
       service.getRequired("build"),
       `${image} is not built here: \`bramble apply\` builds it, or use \`docker build\` and \`bramble image load\``,
