@@ -297,7 +297,7 @@ describe("a fleet without a leader", () => {
     await expect.poll(() => server.clock.pending).toBe(2);
     server.clock.advance(10_000);
     const [read, write] = await replies;
-    expect([read.status, read.body.details, write.status]).toEqual([503, undefined, 504]);
+    expect([read.status, read.body.details, write.status]).toEqual([503, { isFleetUnavailable: true }, 504]);
     expect(read.body.message).toMatch(/no majority: this voter reaches 1 of 3 .*missing: gate, kitchen/);
     expect(write.body.message).toMatch(/missing: gate, kitchen.*may still take effect/);
   });

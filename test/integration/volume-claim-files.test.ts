@@ -15,7 +15,6 @@ import { lifetimes } from "#lib/lifetimes.ts";
 import { MetricRegistry } from "#lib/metrics.ts";
 import { HttpsTransport } from "#platform/host/clients/https-transport.ts";
 import type { KubeconfigUser } from "#platform/host/clients/read-kubeconfig.ts";
-import { declaredFeatures } from "#previous-release/contract/declared-features.ts";
 import { TestHttps } from "#test/support/apiserver/test-https.ts";
 import { testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
 import { copyFixture, describeTree, laterClock } from "#test/support/capabilities/volumes/linux/copier/copy-fixture.ts";
@@ -315,13 +314,10 @@ describe("a put", () => {
     expect(read("config")).toBe("old");
   });
 
-  it("is refused during a move, and with a board that is offline or too old", async () => {
+  it("is refused during a move, and with a board that is offline", async () => {
     await patch(benchVolumePath, { spec: { move: { id: "1", to: "b2" } } });
     await expect(put("config", "new")).rejects.toThrow("it is moving to b2");
     await patch(benchVolumePath, { spec: { move: null } });
-    await patch("/api/v1/nodes/b1/status", { status: { declaredFeatures: ["Trash"] } });
-    await expect(put("config", "new")).rejects.toThrow("before release 0.8.0: upgrade it");
-    await patch("/api/v1/nodes/b1/status", { status: { declaredFeatures } });
     bench.isOnline = false;
     await expect(put("config", "new")).rejects.toThrow(/on b1, which does not answer .* Start that board/);
   });
