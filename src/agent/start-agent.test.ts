@@ -141,7 +141,9 @@ describe("a board's agent", () => {
     board.voter.put({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: claim, spec: {} });
     await board.startAgent();
     board.voter.connect();
-    await eventually("it waits", () => JSON.stringify(bench.statusOf("web") ?? "").includes("is not bound yet"));
+    await eventually("it waits", () =>
+      JSON.stringify(bench.statusOf("web") ?? "").includes('is not bound yet","unboundClaim"'),
+    );
     expect(board.voter.eventReasons).not.toContain("FailedMount");
     await bench.advanceUntil("an event says so", () => board.voter.eventReasons.includes("FailedMount"));
   });

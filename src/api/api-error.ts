@@ -106,8 +106,9 @@ export class ApiError extends Error {
     return new ApiError("BadRequest", message, causes && withCauses({}, causes));
   }
 
-  static unauthorized(message = "Unauthorized"): ApiError {
-    return new ApiError("Unauthorized", message);
+  static unauthorized(message?: string): ApiError {
+    if (message !== undefined) return new ApiError("Unauthorized", message);
+    return new ApiError("Unauthorized", "Unauthorized", { isCredentialRefused: true });
   }
 
   /** Builds a 403 error. For a non-resource URL, pass an empty `plural`. */
@@ -117,7 +118,7 @@ export class ApiError extends Error {
     return new ApiError(
       "Forbidden",
       `${object} is forbidden: ${why}`,
-      withCauses(pluralDetails(resource, name), causes),
+      withCauses({ ...pluralDetails(resource, name), why }, causes),
     );
   }
 
@@ -242,8 +243,9 @@ export class ApiError extends Error {
 
   static invalid(resource: KindName, name: string, causes: readonly Cause[]): ApiError {
     const kind = resource.group === "" ? resource.kind : `${resource.kind}.${resource.group}`;
-    const details = objectDetails(resource.group, resource.kind, name);
-    return new ApiError("Invalid", `${kind} "${name}" is invalid: ${causesText(causes)}`, withCauses(details, causes));
+    const why = causesText(causes);
+    const details = { ...objectDetails(resource.group, resource.kind, name), why };
+    return new ApiError("Invalid", `${kind} "${name}" is invalid: ${why}`, withCauses(details, causes));
   }
 
   /** The error for a well-formed request that cannot be applied to the current object. */
@@ -284,6 +286,11 @@ export class ApiError extends Error {
 /** Returns the cause with this reason, if `error` is a refusal that has one. */
 export function findCause(error: unknown, reason: Cause["reason"]) {
   return error instanceof ApiError ? error.details?.causes?.find((cause) => cause.reason === reason) : undefined;
+}
+
+/** Returns a refusal's message without the words that name the object. */
+export function explainRefusal({ details, message }: ApiError): string {
+  return details?.why ?? message;
 }
 
 function isReason(reason: string | undefined): reason is StatusReason {

@@ -5,7 +5,7 @@ import { labelKey, labelValue } from "./validation/names.ts";
 export const siteLabel = "bramble.io/site";
 /** On Nodes, by the board: the LAN of its address, such as `192.168.1.0/24`. */
 export const lanAnnotation = "bramble.io/lan";
-/** A board's time zone, such as `Europe/Berlin`. Absent on boards that are too old to answer announcements. */
+/** On Nodes, by the board: its time zone, such as `Europe/Berlin`. */
 export const timeZoneAnnotation = "bramble.io/time-zone";
 
 /** Labels of Kubernetes' domains that describe the board, and that the board itself may set. */

@@ -57,8 +57,8 @@ function findRefusal(error: unknown): ApiError | undefined {
 /** Returns advice to append to the API's refusals, which have Kubernetes' words and name no remedy. */
 async function findAccessAdvice(error: unknown, args: readonly string[], lists: CommandLists): Promise<string> {
   const refusal = findRefusal(error);
-  // Other refusals of a credential have a message of their own, instead of only the reason.
-  if (refusal?.reason === "Unauthorized" && messageOf(error) === refusal.reason)
+  // An error that adds to the refusal's words has advice of its own.
+  if (refusal?.details?.isCredentialRefused === true && messageOf(error) === refusal.message)
     return ": the fleet refuses this kubeconfig's token or certificate, which may be revoked or expired; an administrator can make a new kubeconfig with `bramble access grant`";
   if (refusal?.reason !== "Forbidden") return "";
   const { verb = "", resource, namespace } = refusal.details?.missingRight ?? {};

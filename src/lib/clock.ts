@@ -29,9 +29,6 @@ export function kernelLeadMs(clock: Clock): number {
   return clock.kernelNow === undefined ? 0 : kernelMs(clock.kernelNow()) - epochMs(clock.now());
 }
 
-/** RFC 3339 in UTC with second precision, as Kubernetes writes `metav1.Time`. */
-export type Timestamp = string;
-
 /** Resolves after `delayMs`. Rejects with the signal's reason if it aborts first. */
 export function delay(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {

@@ -4,7 +4,7 @@ import type { RuntimeContainer } from "#agent/ports/runtime.ts";
 import { formatTime } from "#api/meta/time.ts";
 import { VirtualClock } from "#test/support/lib/virtual-clock.ts";
 import { type Clock, kernelNow } from "./clock.ts";
-import { addMs, epochMs, kernelDate, laterOf, msBetween } from "./dates.ts";
+import { epochMs, kernelDate, laterOf, msBetween } from "./dates.ts";
 
 it("refuses to compile a mix of two clocks", () => {
   const clock: Clock = new VirtualClock(5_000);
@@ -43,7 +43,7 @@ it("refuses to compile a mix of two clocks", () => {
 
 it("calculates with the dates of one clock, and stores them as numbers", () => {
   const start = kernelDate(1_000);
-  const end = addMs(start, 500);
+  const end = kernelDate(1_500);
   expect(msBetween(start, end)).toBe(500);
   expect(laterOf(start, end)).toBe(end);
   expect(JSON.stringify({ end })).toBe('{"end":1500}');

@@ -42,10 +42,6 @@ export function msBetween<Kind extends AnyDate>(earlier: Kind, later: NoInfer<Ki
   return toMs(later) - toMs(earlier);
 }
 
-export function addMs<Kind extends AnyDate>(date: Kind, ms: number): Kind {
-  return (toMs(date) + ms) as unknown as Kind;
-}
-
 export function laterOf<Kind extends AnyDate>(one: Kind, other: NoInfer<Kind>): Kind {
   return one < other ? other : one;
 }

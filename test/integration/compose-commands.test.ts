@@ -261,7 +261,7 @@ it("finds the file above a folder, and prints each line of a log after its servi
   const actions = { connect: async () => connectionTo(api, { text: readLog }) };
   expect(await brambleCommand(`compose --project-directory ${home}/below logs -n 5 -t web`, { actions })).toEqual({
     code: 0,
-    out: 'web | {"container":"web","timestamps":"true","tailLines":"5"}\nweb | second\n',
+    out: 'web | {"container":"web","timestamps":"true","failureAsJson":"true","tailLines":"5"}\nweb | second\n',
     err: "",
   });
 });

@@ -25,6 +25,8 @@ export interface Problem {
   readonly reason: string;
   readonly message: string;
   readonly missingPath?: string;
+  readonly unboundClaim?: string;
+  readonly volumePaths?: string[];
 }
 
 export interface ContainerFacts {

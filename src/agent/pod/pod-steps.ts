@@ -60,8 +60,8 @@ export async function prepareFiles(pod: Pod, context: AgentContext, signal?: Abo
       if (isOther || thrown instanceof RuntimeUnavailableError || signal?.aborted === true) throw thrown;
       // The same message as a kubelet's.
       const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(thrown)}`;
-      const isPassing = thrown instanceof StepError && thrown.isPassing;
-      throw new StepError("FailedMount", message, { cause: thrown, isPassing });
+      const facts = thrown instanceof StepError && { isPassing: thrown.isPassing, needs: thrown.needs };
+      throw new StepError("FailedMount", message, { cause: thrown, ...facts });
     });
 }
 

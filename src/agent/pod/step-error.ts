@@ -1,17 +1,26 @@
 import type { Problem } from "./container-status.ts";
 
+type Needs = Pick<Problem, "unboundClaim" | "volumePaths">;
+
 /** The failure of a step that a person can correct. The pod's status shows the reason. */
 export class StepError extends Error {
   override readonly name = "StepError";
   readonly reason: string;
   /** Whether the fleet will soon deliver the missing object. If so, only a repeated failure causes an event. */
   readonly isPassing: boolean;
+  /** What the step waits for, for the programs that read the pod's status. */
+  readonly needs: Needs | undefined;
 
   /** `reason` is one of Kubernetes' reasons: `CreateContainerConfigError`, `ErrImageNeverPull`, `FailedMount`. */
-  constructor(reason: string, message: string, options?: { cause?: unknown; isPassing?: boolean }) {
+  constructor(
+    reason: string,
+    message: string,
+    options?: { cause?: unknown; isPassing?: boolean; needs?: Needs | undefined },
+  ) {
     super(message, options);
     this.reason = reason;
     this.isPassing = options?.isPassing === true;
+    this.needs = options?.needs;
   }
 
   get problem(): Problem {

@@ -9,6 +9,7 @@ export function stepProblem(step: PodStep, thrown: unknown): Problem {
   return {
     reason: thrown instanceof StepError ? thrown.reason : failureReasons[step.type],
     message: withDiskRemedy(thrown),
+    ...(thrown instanceof StepError && thrown.needs),
     ...(thrown instanceof MissingPathError && { missingPath: thrown.path }),
   };
 }

@@ -136,6 +136,9 @@ describe("field numbers", () => {
   const exceptions = new Set([
     "io.k8s.api.core.v1.PersistentVolumeStatus keepsReplacedData",
     "io.k8s.api.core.v1.ContainerStateWaiting missingPath",
+    "io.k8s.api.core.v1.ContainerStateWaiting unboundClaim",
+    "io.k8s.api.core.v1.ContainerStateWaiting volumePaths",
+    "io.k8s.api.core.v1.PodCondition nextVersion",
   ]);
   /** Clients send these as JSON alone, through their dynamic client. */
   const isSent = ({ group }: { readonly group: string }) => group !== "apiextensions.k8s.io" && group !== "bramble.io";

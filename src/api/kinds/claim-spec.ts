@@ -18,7 +18,6 @@ import { volumeResourceRequirementsSchema } from "./resource-requirements.ts";
 const prefix = definitionPrefix.core;
 
 export const accessModeSchema = z.enum(["ReadWriteOnce", "ReadOnlyMany", "ReadWriteMany", "ReadWriteOncePod"]);
-export type AccessMode = z.infer<typeof accessModeSchema>;
 export const volumeModeSchema = z.enum(["Filesystem", "Block"]);
 
 /** Treats an empty `dataSource: {}`, which Helm charts write, as absent. */

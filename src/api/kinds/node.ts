@@ -6,7 +6,7 @@ import { define, definitionPrefix, flag, mergeSet, requiredText, text } from "..
 import { typeMeta } from "../meta/type-meta.ts";
 import { ageColumn, nameColumn, orNone } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { type Cause, duplicate, forbidden, invalid } from "../validation/cause.ts";
+import { type Cause, duplicate, forbidden, immutable, invalid } from "../validation/cause.ts";
 import { validateEach, validateUnique } from "../validation/checks.ts";
 import { labelKey, labelValue } from "../validation/names.ts";
 import { validateCidr } from "../validation/network.ts";
@@ -186,6 +186,8 @@ function validateNodeUpdate(next: Node, current: Node): Cause[] {
   const causes: Cause[] = [];
   for (const field of ["podCIDR", "providerID"] as const)
     if (current.spec[field] !== undefined && next.spec[field] !== current.spec[field])
-      causes.push(forbidden(`spec.${field}`, `node updates may not change ${field} except from "" to valid`));
+      causes.push(
+        immutable(forbidden(`spec.${field}`, `node updates may not change ${field} except from "" to valid`)),
+      );
   return causes;
 }

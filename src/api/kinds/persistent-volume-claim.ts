@@ -10,7 +10,7 @@ import { time } from "../meta/time.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { accessModesText, ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { type Cause, forbidden } from "../validation/cause.ts";
+import { type Cause, forbidden, immutable } from "../validation/cause.ts";
 import { operationStatusSchema } from "./claim-operation.ts";
 import {
   accessModeSchema,
@@ -113,9 +113,11 @@ function validateClaimUpdate(next: PersistentVolumeClaim, current: PersistentVol
   const fixedPart = ({ spec }: PersistentVolumeClaim) => ({ ...spec, ...kept, limits: spec.resources.limits });
   if (!sameJson(fixedPart(next), fixedPart(current)))
     causes.push(
-      forbidden(
-        "spec",
-        "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims",
+      immutable(
+        forbidden(
+          "spec",
+          "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims",
+        ),
       ),
     );
   const desired = ownValue(next.spec.resources.requests, "storage") ?? "0";

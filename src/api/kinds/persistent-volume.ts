@@ -8,7 +8,7 @@ import { time } from "../meta/time.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { accessModesText, ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { type Cause, forbidden, invalid, reportAt, required } from "../validation/cause.ts";
+import { type Cause, forbidden, immutable, invalid, reportAt, required } from "../validation/cause.ts";
 import { validateText } from "../validation/checks.ts";
 import { dnsSubdomain } from "../validation/names.ts";
 import { validateUnchanged } from "../validation/object-meta.ts";
@@ -94,7 +94,7 @@ export const persistentVolumeResource: Resource<PersistentVolume> = defineResour
     ...persistentVolumeSourceNames.flatMap((name) =>
       validateUnchanged(`spec.${name}`, sourceOf(next, name), sourceOf(current, name)).map(({ field }) =>
         reportAt(
-          forbidden(field, "spec.persistentvolumesource is immutable after creation"),
+          immutable(forbidden(field, "spec.persistentvolumesource is immutable after creation")),
           "spec.persistentvolumesource",
         ),
       ),

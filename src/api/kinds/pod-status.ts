@@ -23,15 +23,21 @@ const prefix = definitionPrefix.core;
 const podPhaseSchema = z.enum(["Pending", "Running", "Succeeded", "Failed", "Unknown"]);
 export type PodPhase = z.infer<typeof podPhaseSchema>;
 
-const podConditionSchema = define(`${prefix}.PodCondition`, "A condition of a pod.", {
-  type: requiredText,
-  observedGeneration: int64,
-  status: conditionStatusSchema,
-  lastProbeTime: time,
-  lastTransitionTime: time,
-  reason: text,
-  message: text,
-});
+const podConditionSchema = define(
+  `${prefix}.PodCondition`,
+  "A condition of a pod.",
+  {
+    type: requiredText,
+    observedGeneration: int64,
+    status: conditionStatusSchema,
+    lastProbeTime: time,
+    lastTransitionTime: time,
+    reason: text,
+    message: text,
+    nextVersion: text,
+  },
+  { nextVersion: "The announced version that the condition is about. This is Bramble's addition." },
+);
 export type PodCondition = z.infer<typeof podConditionSchema>;
 
 /** The pod conditions for a resize. A board reports them only while they are true. */
@@ -41,8 +47,12 @@ const containerStateSchema = define(`${prefix}.ContainerState`, "Waiting, runnin
   waiting: define(
     `${prefix}.ContainerStateWaiting`,
     "Why the container does not run yet.",
-    { reason: text, message: text, missingPath: text },
-    { missingPath: "The host path that must exist first. This is Bramble's addition." },
+    { reason: text, message: text, missingPath: text, unboundClaim: text, volumePaths: z.array(z.string()).optional() },
+    {
+      missingPath: "The host path that must exist first. This is Bramble's addition.",
+      unboundClaim: "The claim that must get its volume first. This is Bramble's addition.",
+      volumePaths: "The VOLUMEs of the image that must get claims first. This is Bramble's addition.",
+    },
   ).optional(),
   running: define(`${prefix}.ContainerStateRunning`, "Since when the container runs.", { startedAt: time }).optional(),
   terminated: define(`${prefix}.ContainerStateTerminated`, "How the container ended.", {

@@ -2,7 +2,7 @@
 import { sameJson } from "#lib/same-json.ts";
 import { withClaimsForFolders } from "#migrations/contract/former-folders.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
-import { type Cause, forbidden } from "../validation/cause.ts";
+import { type Cause, forbidden, immutable } from "../validation/cause.ts";
 import type { Container } from "./container.ts";
 import { validateDeletionCost } from "./pod-deletion-cost.ts";
 import type { PodSpec } from "./pod-spec.ts";
@@ -19,9 +19,11 @@ export function validatePod({ spec }: Pod, current?: Pod): Cause[] {
 }
 
 /** The error for an update that changes an immutable field of the pod spec. */
-export const immutableSpec = forbidden(
-  "spec",
-  "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)",
+export const immutableSpec = immutable(
+  forbidden(
+    "spec",
+    "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)",
+  ),
 );
 
 /** Validates a pod update. The spec is immutable, except for the few fields that a running pod can adopt. */

@@ -1,7 +1,7 @@
 /** Validates Services and their updates. */
 
 import { sameJson } from "#lib/same-json.ts";
-import { type Cause, forbidden, invalid, required } from "../validation/cause.ts";
+import { type Cause, forbidden, immutable, invalid, required } from "../validation/cause.ts";
 import { validateChoice, validateText } from "../validation/checks.ts";
 import { dnsSubdomain, labelKey } from "../validation/names.ts";
 import { validateCidr } from "../validation/network.ts";
@@ -120,19 +120,19 @@ function validateClassUnchanged(next: ServiceSpec, current: ServiceSpec): Cause[
   const { loadBalancerClass } = next;
   const isKept =
     next.type !== "LoadBalancer" || current.type !== "LoadBalancer" || loadBalancerClass === current.loadBalancerClass;
-  return isKept ? [] : [invalid("spec.loadBalancerClass", loadBalancerClass, "may not change once set")];
+  return isKept ? [] : [immutable(invalid("spec.loadBalancerClass", loadBalancerClass, "may not change once set"))];
 }
 
 function validateClusterIpUnchanged(next: ServiceSpec, current: ServiceSpec): Cause[] {
   const before = current.clusterIPs ?? [];
   if (before.length === 0 || next.type === "ExternalName" || current.type === "ExternalName") return [];
   const after = next.clusterIPs ?? [];
-  return sameJson(after, before) ? [] : [invalid("spec.clusterIPs[0]", after, "may not change once set")];
+  return sameJson(after, before) ? [] : [immutable(invalid("spec.clusterIPs[0]", after, "may not change once set"))];
 }
 
 function validateHealthPortUnchanged(next: ServiceSpec, current: ServiceSpec): Cause[] {
   if (current.healthCheckNodePort === undefined || !needsHealthCheckPort(next) || !needsHealthCheckPort(current))
     return [];
   const isKept = next.healthCheckNodePort === current.healthCheckNodePort;
-  return isKept ? [] : [forbidden("spec.healthCheckNodePort", "field is immutable")];
+  return isKept ? [] : [immutable(forbidden("spec.healthCheckNodePort", "field is immutable"))];
 }

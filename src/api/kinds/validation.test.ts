@@ -242,7 +242,12 @@ describe("DaemonSet", () => {
     const labels = { app: "web", tier: "front" };
     const other = { selector: { matchLabels: labels }, template: { ...template, metadata: { labels } } };
     expect(resource.validateUpdate(parse(other), parse(spec))).toEqual([
-      { field: "spec.selector", reason: "FieldValueInvalid", message: expect.stringMatching(/field is immutable$/) },
+      {
+        field: "spec.selector",
+        reason: "FieldValueInvalid",
+        message: expect.stringMatching(/field is immutable$/),
+        isImmutable: true,
+      },
     ]);
   });
 });

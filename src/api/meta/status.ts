@@ -37,6 +37,8 @@ const refusalCauseSchema = z.object({
   ...statusCauseSchema.shape,
   /** The manager that owns the field of a `FieldManagerConflict`. */
   manager: text,
+  /** Whether the field is fixed once it is set, so that only a new object can have the change. */
+  isImmutable: z.boolean().optional(),
   /** The mistake at its path in the manifest, if Kubernetes reports another one in `field`. */
   inManifest: z.object({ field: z.string(), message: z.string() }).optional(),
 });
@@ -49,6 +51,10 @@ export const refusalStatusSchema = z.object({
     .object({
       ...statusDetailsSchema.shape,
       causes: z.array(refusalCauseSchema).optional(),
+      /** The end of the message, without the words that name the object. */
+      why: text,
+      /** Whether the fleet refuses the token or certificate, and the message gives no cause. */
+      isCredentialRefused: z.boolean().optional(),
       /** What no role allows. `namespace` is absent for a request about the whole fleet, and `resource` for another path. */
       missingRight: z.object({ verb: z.string(), resource: text, path: text, namespace: text }).optional(),
       /** Whether the voter is starting, or reaches no leader. An unreachable board gives the same status codes. */

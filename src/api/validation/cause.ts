@@ -35,10 +35,16 @@ export function markAsWarnings(causes: readonly Cause[]): Cause[] {
   return causes.map((cause) => ({ ...cause, isTolerated: true }));
 }
 
+/** Marks the refusal of a change that only a new object can have. */
+export function immutable(cause: Cause): Cause {
+  return { ...cause, isImmutable: true };
+}
+
 /** Formats a cause for a `Status`: Kubernetes' path in `field`, and the exact path in the message, for kubectl. */
-export function statusCause({ reason, message, field, reportedField = field, manager }: Cause): StatusCause {
-  if (reportedField === field) return { reason, message, field, ...(manager !== undefined && { manager }) };
-  return { reason, message: `${message} (at ${field})`, field: reportedField, inManifest: { field, message } };
+export function statusCause({ reportedField, isTolerated: _, ...cause }: Cause): StatusCause {
+  const { message, field } = cause;
+  if (reportedField === undefined || reportedField === field) return cause;
+  return { ...cause, message: `${message} (at ${field})`, field: reportedField, inManifest: { field, message } };
 }
 
 /** Fixes the path that is reported for a cause, where the usual rules for its field do not hold. */

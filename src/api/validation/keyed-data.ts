@@ -1,7 +1,7 @@
 /** Validates the content of ConfigMaps and Secrets. */
 import { utf8Length } from "#lib/utf8-length.ts";
 import { base64ByteLength, isBase64 } from "../meta/base64.ts";
-import { type Cause, forbidden, invalid, tooLong } from "./cause.ts";
+import { type Cause, forbidden, immutable, invalid, tooLong } from "./cause.ts";
 import { configKey } from "./names.ts";
 import { validateUnchanged } from "./object-meta.ts";
 
@@ -45,9 +45,10 @@ export function validateImmutable<Field extends string>(
 ): Cause[] {
   if (current.immutable !== true) return [];
   const causes: Cause[] = [];
-  if (next.immutable !== true) causes.push(forbidden("immutable", "field is immutable when `immutable` is set"));
+  if (next.immutable !== true)
+    causes.push(immutable(forbidden("immutable", "field is immutable when `immutable` is set")));
   for (const field of fields)
     if (validateUnchanged(field, next[field], current[field]).length > 0)
-      causes.push(forbidden(field, "field is immutable when `immutable` is set"));
+      causes.push(immutable(forbidden(field, "field is immutable when `immutable` is set")));
   return causes;
 }

@@ -3,7 +3,7 @@
 import { sameJson } from "#lib/same-json.ts";
 import { utf8Length } from "#lib/utf8-length.ts";
 import type { ObjectMeta, TemplateMeta } from "../meta/object-meta.ts";
-import { type Cause, forbidden, invalid, markAsWarnings, required, tooLong } from "./cause.ts";
+import { type Cause, forbidden, immutable, invalid, markAsWarnings, required, tooLong } from "./cause.ts";
 import { validateEach } from "./checks.ts";
 import { dnsLabel, labelKey, labelValue, type TextRule } from "./names.ts";
 
@@ -95,7 +95,8 @@ function validateOwners({ ownerReferences = [] }: ObjectMeta): Cause[] {
 export function validateObjectMetaUpdate(next: ObjectMeta, current: ObjectMeta): Cause[] {
   const causes: Cause[] = [];
   for (const field of ["name", "namespace", "uid"] as const)
-    if (next[field] !== current[field]) causes.push(invalid(`metadata.${field}`, next[field], "field is immutable"));
+    if (next[field] !== current[field])
+      causes.push(immutable(invalid(`metadata.${field}`, next[field], "field is immutable")));
   if (current.deletionTimestamp !== undefined) {
     const added = (next.finalizers ?? []).filter((finalizer) => !current.finalizers?.includes(finalizer));
     if (added.length > 0)
@@ -111,5 +112,5 @@ export function validateObjectMetaUpdate(next: ObjectMeta, current: ObjectMeta):
 
 /** Returns an error if the value of an immutable field has changed. */
 export function validateUnchanged(field: string, next: unknown, current: unknown): Cause[] {
-  return sameJson(next, current) ? [] : [invalid(field, next, "field is immutable")];
+  return sameJson(next, current) ? [] : [immutable(invalid(field, next, "field is immutable"))];
 }

@@ -29,10 +29,11 @@ export function parseSubmitted(request: VerbRequest, body: unknown): ApiObject {
   const texts = faults.map(({ message }) => message);
   if (validation === "Strict" && faults.length > 0) {
     const { kind, version } = request.resource;
+    const why = texts.join(", ");
     throw ApiError.badRequest(
-      `${kind} in version "${version}" cannot be handled as a ${kind}: strict decoding error: ${texts.join(", ")}`,
+      `${kind} in version "${version}" cannot be handled as a ${kind}: strict decoding error: ${why}`,
       faults,
-    );
+    ).withDetails({ why });
   }
   for (const text of [...texts, ...(request.resource.warnings?.(object) ?? [])]) request.warn(text);
   return object;

@@ -4,11 +4,10 @@ import { SilentPeers } from "#lib/silent-peers.ts";
 import {
   type BoardState,
   boardState,
-  defaultTiming,
   knownBoards,
   newView,
-  type PresenceTiming,
   type PresenceView,
+  timing,
   withSilentVoters,
   withStalledVoter,
   withVoterReport,
@@ -24,7 +23,6 @@ const unreported = "";
 export class FleetPresence {
   readonly #channel: PresenceChannel;
   readonly #clock: Clock;
-  readonly #timing: PresenceTiming;
   readonly #handlers = new Set<(board: string | undefined) => void>();
   readonly #states = new Map<string, BoardState>();
   #view: PresenceView | undefined;
@@ -37,15 +35,14 @@ export class FleetPresence {
   /** For each voter, cancels the wait for its next report. */
   readonly #cancelWaits = new Map<string, () => void>();
 
-  constructor(channel: PresenceChannel, clock: Clock, timing: PresenceTiming = defaultTiming) {
+  constructor(channel: PresenceChannel, clock: Clock) {
     this.#channel = channel;
     this.#clock = clock;
-    this.#timing = timing;
     channel.onMessage((from, payload) => {
       const report = decodePresence(payload);
       if (this.#view === undefined || report === undefined) return;
       this.#silentVoters?.recordHeard(from);
-      this.#view = withVoterReport(this.#view, from, report, clock.monotonicMs(), timing);
+      this.#view = withVoterReport(this.#view, from, report, clock.monotonicMs());
       this.#waitForReport(from, clock.monotonicMs());
       this.#updateBoardStates();
     });
@@ -80,7 +77,7 @@ export class FleetPresence {
     const { others } = this.#channel;
     if (others === undefined) return;
     const silent = new SilentPeers({
-      everyMs: this.#timing.beatMs,
+      everyMs: timing.beatMs,
       probe() {},
       repeats: others.repeats,
       onSilent: (voters, sinceMs) => {
@@ -99,7 +96,7 @@ export class FleetPresence {
 
   /** Probes the voter if its next report is late. If its machine answers, its boards are still connected to it. */
   #waitForReport(voter: string, reportedMs: number): void {
-    const { beatMs, stallMs } = this.#timing;
+    const { beatMs, stallMs } = timing;
     const { others } = this.#channel;
     if (others === undefined) return;
     let isAwaited = true;
@@ -125,8 +122,8 @@ export class FleetPresence {
 
   /** The board's state. A leader that was blocked declares no further board lost before it has read its sockets. */
   #judge(view: PresenceView, board: string, nowMs: number): ReturnType<typeof boardState> {
-    if (nowMs - this.#dueMs >= blockedMsMin) this.#catchUpUntilMs = nowMs + this.#timing.moveMs;
-    const found = boardState(view, board, nowMs, this.#timing);
+    if (nowMs - this.#dueMs >= blockedMsMin) this.#catchUpUntilMs = nowMs + timing.moveMs;
+    const found = boardState(view, board, nowMs);
     const isNewlyLost = found.state === "lost" && (this.#states.get(board) ?? this.#states.get(unreported)) !== "lost";
     return isNewlyLost && nowMs < this.#catchUpUntilMs ? { state: "missing", untilMs: this.#catchUpUntilMs } : found;
   }

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import {
   boardState,
-  defaultTiming,
   knownBoards,
   newView,
   type PresenceView,
+  timing,
   withSilentVoters,
   withVoterReport,
 } from "./plan.ts";
@@ -21,7 +21,7 @@ function viewAfter(steps: readonly Step[]): PresenceView {
 /** Voter v1 says every two seconds what it has, until `untilMs`. */
 function beats(voter: string, fromMs: number, untilMs: number, ...boards: string[]): Step[] {
   const steps: Step[] = [];
-  for (let atMs = fromMs; atMs <= untilMs; atMs += defaultTiming.beatMs) steps.push([atMs, voter, ...boards]);
+  for (let atMs = fromMs; atMs <= untilMs; atMs += timing.beatMs) steps.push([atMs, voter, ...boards]);
   return steps;
 }
 

@@ -8,39 +8,28 @@ export type BoardState =
   | "missing"
   | "lost";
 
-export interface PresenceTiming {
-  /** Interval of a voter's reports. */
-  readonly beatMs: number;
-  /** After this time without a report, a voter counts as dead. */
-  readonly voterSilentMs: number;
-  /** The reports of a silent voter stay valid for this much longer while its machine answers: it is probably stalled. */
-  readonly stallMs: number;
-  /** How long a board may take to reconnect after it left a running voter, or after the voter on its own machine died. */
-  readonly moveMs: number;
-  /** How long a board may take to reconnect after its voter died. This is longer, because it must first notice that. */
-  readonly orphanMs: number;
-  /** How long a new leader collects reports before it declares any board lost. */
-  readonly listenMs: number;
-  /** Many boards need longer for their handshakes. `orphanMs` and `listenMs` last until none has arrived for this long. */
-  readonly lullMs: number;
-  /** By how much arriving boards can prolong them. */
-  readonly crowdMsMax: number;
-}
-
 /**
  * With the links' keep-alive of 4 s, a loss is noticed within 6.2 s, or within 20 s if the machine still answers and
  * only its process hangs.
  */
-export const defaultTiming: PresenceTiming = {
+export const timing = {
+  /** Interval of a voter's reports. */
   beatMs: 2000,
+  /** After this time without a report, a voter counts as dead. */
   voterSilentMs: 5000,
+  /** The reports of a silent voter stay valid for this much longer while its machine answers: it is probably stalled. */
   stallMs: 12_000,
+  /** How long a board may take to reconnect after it left a running voter, or after the voter on its own machine died. */
   moveMs: 2000,
+  /** How long a board may take to reconnect after its voter died. This is longer, because it must first notice that. */
   orphanMs: 8000,
+  /** How long a new leader collects reports before it declares any board lost. */
   listenMs: 10_000,
+  /** Many boards need longer for their handshakes. `orphanMs` and `listenMs` last until none has arrived for this long. */
   lullMs: 4000,
+  /** By how much arriving boards can prolong them. */
   crowdMsMax: 30_000,
-};
+} as const;
 
 interface LastReport {
   readonly boards: ReadonlySet<string>;
@@ -85,7 +74,6 @@ export function withVoterReport(
   voter: string,
   { boards, silentForMs }: VoterReport,
   nowMs: number,
-  timing: PresenceTiming = defaultTiming,
 ): PresenceView {
   const leftMs = new Map(view.leftMs);
   const silentMs = new Map(view.silentMs);
@@ -137,20 +125,19 @@ export function boardState(
   view: PresenceView,
   board: string,
   nowMs: number,
-  timing: PresenceTiming = defaultTiming,
 ): { readonly state: BoardState; readonly untilMs?: number } {
   let presentMs = 0;
   const { startedMs, leftMs, silentMs: silent } = view;
   const goneMs = silent.get(board) ?? leftMs.get(board) ?? 0;
   const listenMs = timing.listenMs + (view.awaitedVoters.size > 0 ? timing.stallMs : 0);
   // If the board's machine is known to be down, do not wait for the first reports of other voters.
-  let lostMs = Math.max(goneMs + timing.moveMs, silent.has(board) ? 0 : afterCrowd(view, startedMs + listenMs, timing));
+  let lostMs = Math.max(goneMs + timing.moveMs, silent.has(board) ? 0 : afterCrowd(view, startedMs + listenMs));
   for (const [voter, report] of view.voters) {
     if (!report.boards.has(board)) continue;
     const voterLostMs = report.heardMs + timing.voterSilentMs;
     presentMs = Math.max(presentMs, voterLostMs);
     const isOwn = nodeOfVoter(voter) === board;
-    const dueMs = isOwn ? voterLostMs + timing.moveMs : afterCrowd(view, voterLostMs + timing.orphanMs, timing);
+    const dueMs = isOwn ? voterLostMs + timing.moveMs : afterCrowd(view, voterLostMs + timing.orphanMs);
     lostMs = Math.max(lostMs, dueMs);
   }
   if (nowMs < presentMs) return { state: "present", untilMs: presentMs };
@@ -159,7 +146,8 @@ export function boardState(
 }
 
 /** Postpones a deadline at which boards are still arriving. One that has passed before they began stays as it is. */
-function afterCrowd({ crowd }: PresenceView, dueMs: number, { lullMs, crowdMsMax }: PresenceTiming): number {
+function afterCrowd({ crowd }: PresenceView, dueMs: number): number {
+  const { lullMs, crowdMsMax } = timing;
   if (crowd === undefined || crowd.firstMs >= dueMs) return dueMs;
   return Math.min(Math.max(dueMs, crowd.lastMs + lullMs), dueMs + crowdMsMax);
 }

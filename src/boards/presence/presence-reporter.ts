@@ -6,7 +6,7 @@ import { z } from "zod";
 import type { Clock } from "#lib/clock.ts";
 import { jsonAs } from "#lib/parse-json.ts";
 import type { BoardLinks } from "#protocol/board-link.ts";
-import { defaultTiming, type PresenceTiming, type VoterReport } from "./plan.ts";
+import { timing, type VoterReport } from "./plan.ts";
 
 /** Sends reports between voters, without guaranteed delivery. A leader receives its own reports, too. */
 export interface PresenceChannel {
@@ -60,13 +60,7 @@ export function decodePresence(payload: Uint8Array): VoterReport | undefined {
 const gatherMs = 100;
 
 /** Reports this voter's connected boards to the leader until the signal aborts. Writes nothing to disk. */
-export function reportPresence(
-  links: BoardLinks,
-  channel: PresenceChannel,
-  clock: Clock,
-  signal: AbortSignal,
-  timing: PresenceTiming = defaultTiming,
-): void {
+export function reportPresence(links: BoardLinks, channel: PresenceChannel, clock: Clock, signal: AbortSignal): void {
   let cancelNext = () => {};
   let gathering = false;
   const sendIn = (delayMs: number) => {

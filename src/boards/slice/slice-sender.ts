@@ -55,10 +55,6 @@ export class SliceSender {
     this.#options = options;
   }
 
-  sessionIdOf(board: string): string | undefined {
-    return this.#sessions.get(board)?.id;
-  }
-
   /** Starts a new session for the board, and answers once the state is up to date. */
   startSession(board: string, hello: Hello): void {
     this.endSession(board);

@@ -3,6 +3,7 @@
 import pLimit from "p-limit";
 import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
+import { findLogFailure, jsonFailureParameter } from "#protocol/merged-logs/log-failure.ts";
 import type { LogLine, LogListing, LogRead, LogSource } from "#protocol/merged-logs/log-source.ts";
 import { type MergeOutcome, mergeLogs } from "#protocol/merged-logs/merge-logs.ts";
 import type { CliContext } from "../cli-actions.ts";
@@ -22,8 +23,6 @@ const readsMax = 64;
 const readsWhileFollowingMax = 16;
 const batchLengthMax = 32 * 1024 * 1024;
 const lineLengthMax = 1024 * 1024;
-/** What a voter adds to a log before it breaks the connection. No line of the container is without a timestamp. */
-const lastWords = /\nerror: the log ends here: (.*)\n$/;
 
 /** Warns of each board whose logs cannot be read, and goes on. */
 export async function printMergedLogs(
@@ -82,6 +81,7 @@ async function* readLog({ fleet }: ObjectSession, source: LogSource, read: LogRe
   const query = {
     container: source.container,
     timestamps: "true",
+    [jsonFailureParameter]: "true",
     ...(follow && { follow: "true" }),
     ...(previous && { previous: "true" }),
     ...(tailLines !== undefined && { tailLines: String(tailLines) }),
@@ -90,11 +90,11 @@ async function* readLog({ fleet }: ObjectSession, source: LogSource, read: LogRe
   };
   // A signal of its own, because there are more requests than one signal should have listeners.
   for await (const chunk of fleet.text(path, query, AbortSignal.any([signal]))) {
-    const end = lastWords.exec(Buffer.from(chunk.subarray(-1024)).toString("latin1"));
-    if (end === null) yield chunk;
+    const end = findLogFailure(chunk);
+    if (end === undefined) yield chunk;
     else {
-      yield chunk.subarray(0, -end[0].length);
-      throw new UsageError(end[1] ?? "");
+      yield chunk.subarray(0, end.start);
+      throw new UsageError(end.message);
     }
   }
 }

@@ -27,8 +27,8 @@ export interface Manifest {
 export class ManifestError extends Error {
   readonly line: number;
 
-  constructor(message: string, line: number) {
-    super(message);
+  constructor(message: string, line: number, options?: ErrorOptions) {
+    super(message, options);
     this.line = line;
   }
 }

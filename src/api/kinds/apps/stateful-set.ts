@@ -7,7 +7,7 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { unreachedBoardsText } from "../../rules/daemon-set/boards-reached.ts";
-import { type Cause, forbidden, invalid } from "../../validation/cause.ts";
+import { type Cause, forbidden, immutable, invalid } from "../../validation/cause.ts";
 import { validateEach, validateText } from "../../validation/checks.ts";
 import { dnsLabel, dnsSubdomain } from "../../validation/names.ts";
 import { validateCountOrPercent, validateNonnegative } from "../../validation/share.ts";
@@ -135,9 +135,11 @@ const mutable = {
 function validateStatefulSetUpdate(next: StatefulSet, current: StatefulSet): Cause[] {
   if (sameJson({ ...next.spec, ...mutable }, { ...current.spec, ...mutable })) return [];
   return [
-    forbidden(
-      "spec",
-      "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden",
+    immutable(
+      forbidden(
+        "spec",
+        "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden",
+      ),
     ),
   ];
 }

@@ -1,7 +1,7 @@
 /** The subjects and the role reference of RoleBindings and ClusterRoleBindings. */
 import { z } from "zod";
 import { atomic, define, definitionPrefix, requiredText, text } from "../../meta/schema.ts";
-import { type Cause, invalid, notSupported, required } from "../../validation/cause.ts";
+import { type Cause, immutable, invalid, notSupported, required } from "../../validation/cause.ts";
 import { dnsSubdomain, pathSegment } from "../../validation/names.ts";
 
 const prefix = definitionPrefix.rbac;
@@ -70,5 +70,5 @@ function validateSubject(subject: Subject, isNamespaced: boolean, path: string):
 /** `roleRef` is immutable, because permission to bind one role does not include other roles. */
 export function validateRoleRefUpdate(next: RoleRef, current: RoleRef): Cause[] {
   const isSame = next.kind === current.kind && next.name === current.name && next.apiGroup === current.apiGroup;
-  return isSame ? [] : [invalid("roleRef", next, "cannot change roleRef")];
+  return isSame ? [] : [immutable(invalid("roleRef", next, "cannot change roleRef"))];
 }

@@ -5,7 +5,7 @@ import { define, definitionPrefix, flag, int32Value, text } from "../../meta/sch
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
-import { type Cause, forbidden } from "../../validation/cause.ts";
+import { type Cause, forbidden, immutable } from "../../validation/cause.ts";
 
 const priorityClassSchema = define(
   `${definitionPrefix.scheduling}.PriorityClass`,
@@ -63,10 +63,10 @@ export const priorityClassResource: Resource<PriorityClass> = defineResource<Pri
   desired: (priorityClass) => ({ ...priorityClass, metadata: undefined }),
   validate: validatePriorityClass,
   validateUpdate: (next, current) => [
-    ...(next.value === current.value ? [] : [forbidden("value", "may not be changed in an update.")]),
+    ...(next.value === current.value ? [] : [immutable(forbidden("value", "may not be changed in an update."))]),
     ...(next.preemptionPolicy === current.preemptionPolicy
       ? []
-      : [forbidden("preemptionPolicy", "may not be changed in an update.")]),
+      : [immutable(forbidden("preemptionPolicy", "may not be changed in an update."))]),
   ],
 });
 

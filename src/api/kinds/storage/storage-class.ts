@@ -8,7 +8,7 @@ import { atomic, define, definitionPrefix, flag, requiredText, stringMap, textLi
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
-import { type Cause, forbidden, invalid, notSupported, required } from "../../validation/cause.ts";
+import { type Cause, forbidden, immutable, invalid, notSupported, required } from "../../validation/cause.ts";
 import { validateEach, validateText, validateUnique } from "../../validation/checks.ts";
 import { labelKey } from "../../validation/names.ts";
 import { reclaimPolicySchema } from "../persistent-volume-spec.ts";
@@ -96,7 +96,7 @@ export const storageClassResource: Resource<StorageClass> = defineResource<Stora
   validateSubmitted: validateTopologies,
   validateUpdate: (next, current) => [
     ...(["provisioner", "parameters", "reclaimPolicy", "volumeBindingMode"] as const).flatMap((field) =>
-      sameJson(next[field], current[field]) ? [] : [forbidden(field, `updates to ${field} are forbidden.`)],
+      sameJson(next[field], current[field]) ? [] : [immutable(forbidden(field, `updates to ${field} are forbidden.`))],
     ),
   ],
 });

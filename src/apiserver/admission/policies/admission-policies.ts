@@ -102,6 +102,7 @@ const codes: Readonly<Record<string, number>> = { Forbidden: 403, Unauthorized: 
 function refusalError({ resource, name }: ReviewedRequest, { policy, binding, reason, message }: Refusal): ApiError {
   const why = `ValidatingAdmissionPolicy '${policy}' with binding '${binding}' denied request`;
   const forbidden = ApiError.forbidden(resource, name, why);
-  const details = { ...forbidden.details, causes: [{ message: `${why}: ${message}` }] };
+  const whole = `${why}: ${message}`;
+  const details = { ...forbidden.details, why: whole, causes: [{ message: whole }] };
   return ApiError.denied(forbidden.message, { code: codes[reason] ?? 422, reason, message, details });
 }

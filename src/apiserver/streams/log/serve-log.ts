@@ -1,8 +1,10 @@
 /** Serves `…/pods/<pod>/log`: a container's output as text, optionally followed live. */
+
 import { ApiError } from "#api/api-error.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { BoardStream, BoardStreams, StreamRequest } from "#protocol/board-stream.ts";
+import { formatLogFailure, jsonFailureParameter } from "#protocol/merged-logs/log-failure.ts";
 import { boardErrorToApi, toApiError } from "../board-refusal.ts";
 import { containerStatus, findContainer, requirePodBoard } from "../find-container.ts";
 import type { FleetObjects } from "../fleet-objects.ts";
@@ -43,7 +45,8 @@ export async function openLog(
   const why = explainMissingLog(pod, container, options.previous);
   if (why !== undefined) throw ApiError.badRequest(why);
   const { uid = "" } = pod.metadata;
-  return openBoardLog(boards, board, { type: "log", namespace, pod: name, uid, container, ...options }, signal);
+  const request = { type: "log", namespace, pod: name, uid, container, ...options } as const;
+  return openBoardLog(boards, board, request, signal, query.has(jsonFailureParameter));
 }
 
 /** Opens a log whose board is already known. */
@@ -52,6 +55,7 @@ export async function openBoardLog(
   board: string,
   request: Extract<StreamRequest, { readonly type: "log" | "logRun" }>,
   signal: AbortSignal,
+  isFailureJson = false,
 ): Promise<(client: LogClient) => Promise<void>> {
   const stream = await boards.open(board, request, signal).catch((thrown: unknown) => {
     throw toApiError(thrown);
@@ -67,7 +71,7 @@ export async function openBoardLog(
   }
   return async (client) => {
     try {
-      await writeLog(client, stream, first, chunks);
+      await writeLog(client, stream, first, chunks, isFailureJson);
     } finally {
       stream.close();
     }
@@ -79,6 +83,7 @@ async function writeLog(
   stream: BoardStream,
   first: IteratorResult<Uint8Array> | undefined,
   chunks: AsyncIterator<Uint8Array>,
+  isFailureJson: boolean,
 ): Promise<void> {
   for (let chunk = first ?? (await chunks.next()); chunk.done !== true; chunk = await chunks.next()) {
     if (client.isGone) return;
@@ -86,7 +91,7 @@ async function writeLog(
   }
   if (client.isGone) return;
   const end = await stream.ended;
-  if (end.type === "failed") client.fail(`\nerror: the log ends here: ${end.message}\n`);
+  if (end.type === "failed") client.fail(formatLogFailure(end.message, isFailureJson));
   else client.end();
 }
 

@@ -49,6 +49,6 @@ export const jobFolders: OtherData = {
 
 /** A user may drain without the right to see these objects. */
 function ignoreUnseen(thrown: unknown): readonly never[] {
-  if (thrown instanceof ApiError && (thrown.reason === "NotFound" || thrown.reason === "Forbidden")) return [];
+  if (thrown instanceof ApiError && thrown.reason === "Forbidden") return [];
   throw thrown;
 }

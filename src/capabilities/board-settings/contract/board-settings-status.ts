@@ -56,7 +56,6 @@ export const troubledStates: readonly BoardState[] = ["GoneBack", "Conflict", "U
  * - `Interrupted`: it lost power or restarted during the trial.
  */
 export const returnReasons = ["Refused", "Unreachable", "Unhealthy", "NotReadBack", "Interrupted"] as const;
-export type ReturnReason = (typeof returnReasons)[number];
 
 const boardGroupSchema = define(
   `${prefix}.BoardSettingsGroup`,

@@ -59,8 +59,13 @@ export async function imageVolumeMounts(
     previous !== undefined || (await Promise.all(paths.map(hostDirectoryForPath).map(pathExists))).includes(true);
   // The leader does not know a fallback pod that the board started, so it cannot give that pod claims.
   const isStandIn = context.savedImage !== undefined;
-  if (!hasRun && !isStandIn && annotations?.[imageVolumesAnnotation] === "claims")
-    throw new StepError(needsClaimsReason, needsClaimsMessage(paths.slice(0, imageVolumesMax)), { isPassing: true });
+  if (!hasRun && !isStandIn && annotations?.[imageVolumesAnnotation] === "claims") {
+    const volumePaths = paths.slice(0, imageVolumesMax);
+    throw new StepError(needsClaimsReason, needsClaimsMessage(volumePaths), {
+      isPassing: true,
+      needs: { volumePaths },
+    });
+  }
   const mounts: RuntimeMount[] = [];
   for (const path of paths) {
     const source = hostDirectoryForPath(path);

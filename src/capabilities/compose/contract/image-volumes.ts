@@ -9,7 +9,7 @@ import type { Container } from "#api/kinds/container.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { type AnnotatedObject, defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import { toOneLine } from "#lib/one-line.ts";
-import { jsonAs } from "#lib/parse-json.ts";
+import { readVolumePaths } from "#previous-release/contract/status-messages.ts";
 
 /**
  * On a pod, from the leader. With `claims`, a container's first start waits until each VOLUME has a mount. With `pod`, the
@@ -62,6 +62,7 @@ const needsClaims =
   "the leader replaces this pod with one that has claims; if it does not, delete the pod. The image's VOLUMEs are ";
 const pathsSchema = z.array(z.string().startsWith("/").max(1_024)).max(imageVolumesMax);
 
+/** `readVolumePaths` needs the list at the end, as JSON. */
 export function needsClaimsMessage(paths: readonly string[]): string {
   return needsClaims + JSON.stringify(paths);
 }
@@ -76,15 +77,12 @@ export function volumesAwaitingClaims({ spec, status }: Pod): readonly ImageVolu
   return spec.containers.flatMap((container) => {
     const waiting = status.containerStatuses?.find(({ name }) => name === container.name)?.state.waiting;
     if (waiting?.reason !== needsClaimsReason) return [];
-    return unmountedVolumePaths(container, parsePathsFromMessage(waiting.message ?? "")).map((path) => ({
+    const paths = pathsSchema.safeParse(waiting.volumePaths ?? readVolumePaths(waiting.message)).data;
+    return unmountedVolumePaths(container, paths).map((path) => ({
       container: container.name,
       path,
     }));
   });
-}
-
-function parsePathsFromMessage(message: string): readonly string[] {
-  return jsonAs(pathsSchema, message.slice(message.indexOf("["))) ?? [];
 }
 
 /** Builds the pod condition that warns about data in the `unkept` VOLUMEs; undefined if that list is empty. */

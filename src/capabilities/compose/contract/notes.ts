@@ -41,6 +41,18 @@ export class ComposeError extends UsageError {
   }
 }
 
+export class MissingFileError extends ComposeError {
+  readonly file: string;
+
+  constructor(at: Place, file: string) {
+    super(at, `${file} does not exist: create it, or correct the path`);
+    this.file = file;
+  }
+}
+
+/** Another object or project has the name of one of the project's objects. */
+export class NameTakenError extends ComposeError {}
+
 export class Notes {
   readonly #notes = new Map<string, Note>();
 

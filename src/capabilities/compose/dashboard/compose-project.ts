@@ -17,7 +17,7 @@ import { planProject } from "../contract/apply/plan-project.ts";
 import type { Converted } from "../contract/convert/convert-project.ts";
 import { type ProjectInputs, readKeptProject } from "../contract/kept-project.ts";
 import type { ProjectRequest } from "../contract/load/load-project.ts";
-import { ComposeError, formatNote, type Note, type Place } from "../contract/notes.ts";
+import { ComposeError, formatNote, MissingFileError, type Note, type Place } from "../contract/notes.ts";
 import { baseName, filesInMemory } from "../contract/project-files.ts";
 import { pastedFile } from "../contract/same-name.ts";
 import { readTrust } from "../contract/trusted-files.ts";
@@ -88,9 +88,9 @@ async function planInPage(
       return await planInPage(api, { request, options: { ...options, namespace } }, findNameProblem, [remark]);
     }
     const notes = remarks.map((message) => ({ line: 1, message }));
-    const session = openRequestSession(api, (printed) => {
-      notes.push({ line: 1, message: printed.replace(/^(?:Warning|Note): /, "") });
-    });
+    const note = (message: string) => void notes.push({ line: 1, message });
+    const { request: send, io } = openRequestSession(api, note);
+    const session = { request: send, io: { ...io, warn: note } };
     const plan = await planProject(session, source, { isTrusted });
     const { converted } = plan;
     notes.push(...converted.notes.map(toLineMessage));
@@ -115,10 +115,11 @@ async function planInPage(
     };
   } catch (error) {
     if (!(error instanceof ComposeError)) throw error;
-    const { line, message } = toLineMessage(error.note);
     const remedy =
       options.file === pastedFile ? "open it together with the Compose file" : "apply the project in its folder";
-    throw new ManifestError(message.replace(/does not exist: .*/, `is not here: ${remedy}`), line);
+    const text = error instanceof MissingFileError ? `${error.file} is not here: ${remedy}` : error.note.text;
+    const { line, message } = toLineMessage({ ...error.note, text });
+    throw new ManifestError(message, line, { cause: error });
   }
 }
 

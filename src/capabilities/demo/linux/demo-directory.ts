@@ -7,7 +7,8 @@ import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
 const namePattern = /^bramble-demo-(\d+)-\w{6}$/;
 
 /** Also removes the directories of this user's demos that were killed. Throws `UsageError`. */
-export function makeDemoDirectory(parent = tmpdir()): Disposable & { readonly path: string } {
+export function makeDemoDirectory(): Disposable & { readonly path: string } {
+  const parent = tmpdir();
   const path = makeDirectory(parent);
   // A bug ends the process without unwinding.
   const remove = () => removeDirectory(path);

@@ -175,7 +175,7 @@ services:
         return convert(fields);
       } catch (error) {
         if (!(error instanceof ComposeError)) throw error;
-        return findField(write(fields).compose, { line: error.note.line, message: error.message }, fill(fields));
+        return findField(write(fields).compose, { line: error.note.line, cause: error }, fill(fields));
       }
     };
     expect(findMarked()).toBe(field);

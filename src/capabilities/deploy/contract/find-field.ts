@@ -1,5 +1,7 @@
 /** Finds the field of the form that has written a line of the Compose file. */
+
 import { isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
+import { NameTakenError } from "#capabilities/compose/contract/notes.ts";
 import { devicePrefix } from "#capabilities/devices/contract/device-names.ts";
 import { nameSiteLabels } from "./compose-data.ts";
 import type { ImageForm } from "./image-form.ts";
@@ -7,7 +9,7 @@ import type { ImageForm } from "./image-form.ts";
 /** `form` is the input as it was typed. Returns undefined for an error of the service as a whole. */
 export function findField(
   compose: string,
-  { line, message }: { readonly line: number; readonly message: string },
+  { line, cause }: { readonly line: number; readonly cause?: unknown },
   form: ImageForm,
 ): string | undefined {
   const lineCounter = new LineCounter();
@@ -17,7 +19,7 @@ export function findField(
     const index = form.folders.findIndex(({ source }) => source.trim() === service);
     return `folders.${Math.max(index, 0)}.source`;
   }
-  if (key === undefined) return /exists already|rename/.test(message) ? "name" : undefined;
+  if (key === undefined) return cause instanceof NameTakenError ? "name" : undefined;
   if (key === "image" || (key === "command" && form.command !== "")) return key;
   if (key === "labels" && inner === nameSiteLabels(service).rule) return "hostName";
   if (key === "labels" && inner === `${devicePrefix}${form.device}`) return "device";

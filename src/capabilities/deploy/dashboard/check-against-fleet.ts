@@ -1,15 +1,15 @@
 /** Refuses an application that would replace another one, or could not run. Each function throws `UsageError`. */
-import { findCause } from "#api/api-error.ts";
+import { ApiError, explainRefusal, findCause } from "#api/api-error.ts";
 import { apiPath } from "#api/api-path.ts";
 import { findObject, listObjects } from "#api/requests/plain-objects.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
-import { hasStatus, httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import { nameKeptSecret, projectLabel } from "#capabilities/compose/contract/annotations.ts";
 import { toProjectKey } from "#capabilities/compose/contract/convert/conversion.ts";
 import { readKeptProject } from "#capabilities/compose/contract/kept-project.ts";
 import { explainDeviceRefusal } from "#capabilities/devices/contract/device-access.ts";
 import type { KubeApi } from "#dashboard/link/kube-api.ts";
-import { FieldError, messageOf, UsageError } from "#lib/errors.ts";
+import { FieldError, UsageError } from "#lib/errors.ts";
 import { checkForm } from "../contract/check-form.ts";
 import { asKeys } from "../contract/compose-data.ts";
 import type { ImageForm } from "../contract/image-form.ts";
@@ -77,12 +77,11 @@ export async function checkPodAdmission(api: KubeApi, workload: PlainObject, isE
     await api.send({ method: "POST", path: apiPath({ resource: "pods", namespace }), query: { dryRun: "All" }, body });
   } catch (error) {
     // The preview of the workload shows any other failure.
-    if (!hasStatus(error, httpStatus.forbidden)) return;
-    const reason = messageOf(error).replace(/^pods "[^"]*" is forbidden: /, "");
+    if (!(error instanceof ApiError) || error.code !== httpStatus.forbidden) return;
     // The running pod counts against the quota, until the new one replaces it.
     if (isEdit && findCause(error, "QuotaExceeded") !== undefined) return;
     throw new UsageError(
-      `The namespace ${namespace} would refuse the application's pods: ${reason}. Change that here or under "Further settings", or choose another namespace.`,
+      `The namespace ${namespace} would refuse the application's pods: ${explainRefusal(error)}. Change that here or under "Further settings", or choose another namespace.`,
     );
   }
 }

@@ -8,6 +8,7 @@ import type { Node } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
+import { splitVersionPrefix, withVersionPrefix } from "#previous-release/contract/status-messages.ts";
 import { isWithinHours, type RolloutHours } from "./hours.ts";
 
 /** A pod's condition: the board's answer to the announcement of a next version. */
@@ -36,15 +37,21 @@ export interface Readiness {
 
 export function buildReadinessCondition(version: string, { reason, message }: Readiness) {
   const status = reason === "Ready" ? ("True" as const) : ("False" as const);
-  return { type: nextVersionCondition, status, reason, message: `${version}: ${message}` };
+  return {
+    type: nextVersionCondition,
+    status,
+    reason,
+    message: withVersionPrefix(version, message),
+    nextVersion: version,
+  };
 }
 
 /** Returns whether the board is ready for this next version, and why; undefined if it has not reported yet. */
 export function readNextVersionReadiness(pod: Pod, version: string): Readiness | undefined {
-  const { reason, message = "" } = findCondition(pod.status.conditions, nextVersionCondition) ?? {};
-  const known = reasons.find((one) => one === reason);
-  if (known === undefined || !message.startsWith(`${version}: `)) return undefined;
-  return { reason: known, message: message.slice(version.length + 2) };
+  const condition = findCondition(pod.status.conditions, nextVersionCondition);
+  const reason = reasons.find((one) => one === condition?.reason);
+  const { version: prefix, message } = splitVersionPrefix(condition?.message);
+  return reason !== undefined && (condition?.nextVersion ?? prefix) === version ? { reason, message } : undefined;
 }
 
 export interface BoardTime {

@@ -28,10 +28,7 @@ it.each<[object, string | undefined]>([
   [waiting("ContainerCreating", 'MountVolume.SetUp failed for volume "a"'), 'MountVolume.SetUp failed for volume "a"'],
   [waiting("CreateContainerConfigError", 'secret "db" not found'), 'secret "db" not found'],
   [
-    waiting(
-      "ContainerCreating",
-      'MountVolume.SetUp failed for volume "a" : persistentvolumeclaim "d" is not bound yet',
-    ),
+    { state: { waiting: { reason: "ContainerCreating", message: "MountVolume.SetUp failed", unboundClaim: "d" } } },
     "it waits for the volume of the claim d",
   ],
   [running, "the container main is still starting"],

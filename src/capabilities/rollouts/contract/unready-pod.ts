@@ -52,7 +52,7 @@ function explainContainer(
   if (state.waiting !== undefined && state.waiting.reason !== "CrashLoopBackOff") {
     const message = publicStateMessage(state);
     // Every first start with a new claim passes this state, which Kubernetes words as a failed mount.
-    const [, claim] = /persistentvolumeclaim "(.+)" is not bound yet$/.exec(message ?? "") ?? [];
+    const claim = state.waiting.unboundClaim;
     const words = claim === undefined ? message : `it waits for the volume of the claim ${claim}`;
     return words === undefined ? undefined : { words, container: restartCount > 0 ? name : undefined, isFailure: true };
   }

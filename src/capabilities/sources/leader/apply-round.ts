@@ -1,5 +1,5 @@
 /** Applies the objects of one revision, and prunes the removed ones. A refused object does not block the others. */
-import { ApiError } from "#api/api-error.ts";
+import { ApiError, explainRefusal } from "#api/api-error.ts";
 import { findNeededValues } from "#api/requests/find-needed-values.ts";
 import { describeInstruction, findInstruction, listInstructions } from "#api/rules/manifests/foreign-instructions.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
@@ -305,7 +305,7 @@ async function pruneRemovedObjects(options: RoundOptions, earlier: readonly Appl
 function describeRefusal(thrown: unknown, { spec }: ManifestSource): string {
   if (thrown instanceof UsageError) return thrown.message;
   if (!(thrown instanceof ApiError) || ["ServerTimeout", "Timeout"].includes(thrown.reason)) throw thrown;
-  const message = thrown.message.replace(/^.* strict decoding error: |^\S+ "[^"]*" is invalid: /, "");
+  const message = thrown.reason === "Forbidden" ? thrown.message : explainRefusal(thrown);
   const lacksRight = thrown.details?.missingRight?.resource !== undefined;
   return lacksRight
     ? `${message}: bind a role with that right to the ServiceAccount ${spec.serviceAccountName}`

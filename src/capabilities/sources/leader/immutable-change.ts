@@ -8,12 +8,14 @@ import { isSpared } from "#api/rules/manifests/plan-prune.ts";
 import { UsageError } from "#lib/errors.ts";
 import type { Located, SourceObjects } from "./source-objects.ts";
 
-const immutablePattern = /is immutable|may not change|may not be changed|updates to .* are forbidden|cannot change/;
+/** The rules of custom kinds, policies and webhooks say so only in their authors' words. */
+const foreignWords = /is immutable|may not change|may not be changed|updates to .* are forbidden|cannot change/;
 
 /** The fields that cannot be changed; undefined unless the refusal has no other cause. */
 export function findImmutableFields(thrown: unknown): string | undefined {
   const causes = thrown instanceof ApiError && thrown.reason === "Invalid" ? (thrown.details?.causes ?? []) : [];
-  if (causes.length === 0 || !causes.every(({ message = "" }) => immutablePattern.test(message))) return undefined;
+  const areFixed = causes.every(({ isImmutable, message = "" }) => isImmutable ?? foreignWords.test(message));
+  if (causes.length === 0 || !areFixed) return undefined;
   return [...new Set(causes.map(({ field }) => field))].join(", ");
 }
 

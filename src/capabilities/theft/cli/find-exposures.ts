@@ -1,11 +1,10 @@
 /** Finds everything that a stolen board had, as far as the fleet can still know it. */
 
-import { ApiError } from "#api/api-error.ts";
 import { configMapResource } from "#api/kinds/config-map.ts";
 import { type Node, nodeResource } from "#api/kinds/node.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { type Secret, secretResource } from "#api/kinds/secret.ts";
-import { type BackupSchedule, backupScheduleResource } from "#capabilities/backups/contract/backup-schedule.ts";
+import { backupScheduleResource } from "#capabilities/backups/contract/backup-schedule.ts";
 import { readOriginal } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
 import type { Values } from "#capabilities/rollouts/contract/values/variant.ts";
 import { fetchVoters } from "#cli/voter-commands.ts";
@@ -67,22 +66,12 @@ export async function readFleet(client: ApiClient): Promise<Fleet> {
     secrets,
     values: [...secrets, ...maps],
     rootCa: byKey.ConfigMap.get(objectKey({ metadata: rootCaMap })),
-    schedules: await listSchedules(client),
+    schedules: (await client.list(backupScheduleResource)).items,
     pods: (await client.list(podResource)).items,
     secret: (namespace, name) => byKey.Secret.get(`${namespace}/${name}`),
     findValues: (kind, namespace, name) => byKey[kind].get(`${namespace}/${name}`),
     board: (name) => ({ name, labels: nodes.find(({ metadata }) => metadata.name === name)?.metadata.labels }),
   };
-}
-
-/** Lists the BackupSchedules; empty if the voter answers 404, because its release has no backups. */
-async function listSchedules(client: ApiClient): Promise<readonly BackupSchedule[]> {
-  try {
-    return (await client.list(backupScheduleResource)).items;
-  } catch (error) {
-    if (error instanceof ApiError && error.code === 404) return [];
-    throw error;
-  }
 }
 
 export async function findExposures(

@@ -48,7 +48,10 @@ export function requireBoundVolume(
   const { volumeName } = claim.spec;
   // A temporary error: the claim is bound when its pod is scheduled, so the binding arrives soon after the pod.
   if (volumeName === undefined)
-    throw new StepError("FailedMount", `persistentvolumeclaim "${claimName}" is not bound yet`, { isPassing: true });
+    throw new StepError("FailedMount", `persistentvolumeclaim "${claimName}" is not bound yet`, {
+      isPassing: true,
+      needs: { unboundClaim: claimName },
+    });
   const volume = slice.persistentVolume(volumeName);
   if (volume === undefined)
     throw failedMountError(`persistentvolume "${volumeName}" of claim "${claimName}" not found`);

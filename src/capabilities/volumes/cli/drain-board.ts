@@ -34,7 +34,7 @@ export async function drainBoard(session: ObjectSession, board: string, flags: D
   if (names.length > 0) io.err(`Warning: ignoring pods of DaemonSets: ${names.join(", ")}\n`);
   const { force, deleteEmptydirData, gracePeriod, timeout } = flags;
   const choices = {
-    scope: flags.leaveClaims || !(await mayListVolumes(session, board)) ? "Pods" : "All",
+    scope: flags.leaveClaims ? "Pods" : await chooseScope(session, board),
     force,
     deleteEmptydirData,
     ...(gracePeriod !== undefined && { gracePeriodSeconds: gracePeriod }),
@@ -71,13 +71,14 @@ export async function runDrain(
   });
 }
 
-function mayListVolumes(session: ObjectSession, board: string): Promise<boolean> {
-  return list(session, persistentVolumeResource, { labelSelector: `${boardLabel}=${board}` }).then(
-    () => true,
-    (thrown: unknown) => {
-      if (!hasStatus(thrown, httpStatus.forbidden)) throw thrown;
-      session.io.err(`Warning: claims stay on ${board}: ${messageOf(thrown)}\n`);
-      return false;
-    },
-  );
+/** A user who may not list the volumes drains only the pods. */
+async function chooseScope(session: ObjectSession, board: string): Promise<DrainOrder["scope"]> {
+  try {
+    await list(session, persistentVolumeResource, { labelSelector: `${boardLabel}=${board}` });
+    return "All";
+  } catch (thrown) {
+    if (!hasStatus(thrown, httpStatus.forbidden)) throw thrown;
+    session.io.err(`Warning: claims stay on ${board}: ${messageOf(thrown)}\n`);
+    return "Pods";
+  }
 }

@@ -2,7 +2,7 @@
  * Finds what kept files would gain from the rights and keys of the person who applies them, when any user of their
  * namespace may have written them: see `docs/design/applications.md`.
  */
-import { ApiError } from "#api/api-error.ts";
+import { ApiError, explainRefusal } from "#api/api-error.ts";
 import { pathOfObject } from "#api/api-path.ts";
 import { applyObject } from "#api/requests/apply-object.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
@@ -78,7 +78,7 @@ async function tryApply({ request }: RequestSession, object: PlainObject): Promi
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (error.code !== httpStatus.forbidden) return { isBeyond: false };
-    return { result: await dryRun(false), refusal: error.message, isBeyond: true };
+    return { result: await dryRun(false), refusal: explainRefusal(error), isBeyond: true };
   }
 }
 

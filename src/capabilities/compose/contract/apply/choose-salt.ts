@@ -2,6 +2,7 @@
 
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
+import { warn } from "#api/typed-requests.ts";
 import { projectLabel } from "../annotations.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import { findSalt, needsSalt, saltContent } from "../salt-content.ts";
@@ -19,8 +20,9 @@ export async function chooseSalt(
   const secrets = await ignoreForbidden(listKind(session, "Secret", namespace, `${projectLabel}=${key}`));
   const createSalt = () => Array.from({ length: 32 }, () => session.io.random.below(16).toString(16)).join("");
   if (secrets !== undefined) return findSalt(key, secrets) ?? createSalt();
-  session.io.err(
-    `Note: you may not list the Secrets of ${namespace}, so each apply restarts the services that have variables or files: ask for the role edit\n`,
+  warn(
+    session.io,
+    `you may not list the Secrets of ${namespace}, so each apply restarts the services that have variables or files: ask for the role edit`,
   );
   return createSalt();
 }

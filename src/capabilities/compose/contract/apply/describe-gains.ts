@@ -9,7 +9,7 @@ const serviceSchema = z.object({ externalIPs: z.array(z.string()).default([]) })
 const ingressSchema = z.object({ rules: z.array(z.object({ host: z.string().optional() })).default([]) });
 
 /**
- * Returns predicates such as `joins the network …`. `refusal` is the API server's answer to a user of the namespace.
+ * Returns predicates such as `joins the network …`. `refusal` is why the API server refuses a user of the namespace.
  * It names only the first obstacle, so everything that may be another is listed, too.
  */
 export function describeGains(
@@ -21,7 +21,7 @@ export function describeGains(
   const joined = before === undefined ? [] : listForeignNetworks(before);
   const networks = listForeignNetworks(after).filter((gain) => !joined.includes(gain));
   if (refusal === undefined) return networks;
-  const [reason = ""] = refusal.replace(/^.*? is forbidden: /, "").split(": ");
+  const [reason = ""] = refusal.split(": ");
   // The refusal names the sender, who has only been treated as such a user.
   const obstacle = `is refused to such a user, because ${reason.replace(/\buser "[^"]*"/, "that user")}`;
   return [...networks, ...listAddresses(after), ...(networks.length === 0 ? [obstacle] : [])];

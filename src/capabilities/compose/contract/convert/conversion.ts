@@ -5,7 +5,7 @@ import { hashName } from "#lib/hash-name.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
 import type { Project } from "../load/load-project.ts";
-import { ComposeError, type Place } from "../notes.ts";
+import { NameTakenError, type Place } from "../notes.ts";
 import { fileAnnotation } from "../same-name.ts";
 import { externalAnnotation, type SharedVolume } from "../separate-project.ts";
 import type { Value } from "../value.ts";
@@ -81,7 +81,7 @@ export class Conversion {
   add({ apiVersion, kind, name, origin, at, app, annotations }: NewObject, fields: Fields): void {
     const twin = this.#objects.get(`${kind} ${name}`);
     if (twin !== undefined && twin.origin !== origin)
-      throw new ComposeError(
+      throw new NameTakenError(
         at,
         `${origin} and ${twin.origin} (${twin.at.file}:${twin.at.line}) would both be the ${kind} ${name}: rename one`,
       );

@@ -4,7 +4,7 @@ import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { keepMovedVariables } from "#migrations/contract/moved-variables.ts";
 import { findAbandonedData } from "../left-data.ts";
 import { chooseServiceNames } from "../name-services.ts";
-import { ComposeError, type Note } from "../notes.ts";
+import { ComposeError, NameTakenError, type Note } from "../notes.ts";
 import { describeNamesake } from "../same-name.ts";
 import { findProjectConflict, type ProjectObjects, separateProject, withClaimNames } from "../separate-project.ts";
 import { findTwinService } from "../twin-service.ts";
@@ -52,7 +52,7 @@ export function adaptProjectToNamespace(converted: Converted, options: FitOption
   if (clash !== undefined) {
     const isLive =
       force !== undefined && findProjectConflict(project, { ...neighbours, mayTakeOver: () => true }) === undefined;
-    throw new ComposeError(
+    throw new NameTakenError(
       sourceLocation(clash.object),
       clash.text + (isLive ? `. If this is that project under a new name, use ${force}` : ""),
     );

@@ -12,7 +12,7 @@ import { messageOf } from "#lib/errors.ts";
 import { nestingMax, tooDeepMessage } from "#lib/nesting.ts";
 import { findPlaceholderProblem } from "#lib/placeholder-file.ts";
 import { textOfBytes, UnreadableTextError } from "#lib/text-of-bytes.ts";
-import { ComposeError, type Notes, type Place } from "../notes.ts";
+import { ComposeError, MissingFileError, type Notes, type Place } from "../notes.ts";
 import type { ProjectFiles } from "../project-files.ts";
 import { Value } from "../value.ts";
 
@@ -77,7 +77,7 @@ export class FileReader {
   readBytes(path: string, from: Place, bytesMax = fileBytesMax): Uint8Array {
     const found = this.stat(path, from);
     const refuse = (why: string) => new ComposeError(from, `${this.shown(path)} ${why}`);
-    if (found === undefined) throw refuse("does not exist: create it, or correct the path");
+    if (found === undefined) throw new MissingFileError(from, this.shown(path));
     if (found.type !== "file") throw refuse("is not a file: correct the path");
     if (found.size > bytesMax)
       throw refuse(

@@ -1,6 +1,6 @@
 /** Checks all that can be known about a pod's successor before the pod ends (`docs/design/rollouts.md`). */
 
-import { ApiError } from "#api/api-error.ts";
+import { ApiError, explainRefusal } from "#api/api-error.ts";
 import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "#api/kinds/apps/deployment.ts";
 import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
@@ -191,8 +191,8 @@ export class SuccessorChecker implements SuccessorChecks {
   }
 }
 
-function describeRefusal({ message }: ApiError): SuccessorWait {
-  const why = message.replace(/^pods "[^"]*" is forbidden: /, "");
+function describeRefusal(refusal: ApiError): SuccessorWait {
+  const why = refusal.reason === "Forbidden" ? explainRefusal(refusal) : refusal.message;
   return {
     reason: "PodRefused",
     message: `the new pod would be refused: ${why}: change the pod's template, or the namespace's rules`,

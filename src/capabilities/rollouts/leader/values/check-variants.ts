@@ -5,7 +5,7 @@ import { isConfigMap, isSecret } from "#api/kinds/kind-guards.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { variantOfLabel } from "#api/rules/variant-label.ts";
-import { type Cause, forbidden, invalid } from "#api/validation/cause.ts";
+import { type Cause, forbidden, immutable, invalid } from "#api/validation/cause.ts";
 import { dnsSubdomain } from "#api/validation/names.ts";
 import type { AdmissionContext, MutatingStep, Submitted, ValidatingStep } from "#apiserver/admission/admission.ts";
 import { hasRight } from "#apiserver/admission/has-right.ts";
@@ -97,7 +97,7 @@ async function authorizeVariantChange(
       (operation !== "CREATE" || !after.immutable)
     ) {
       const why = `${baseName} is immutable, so its variants must be created with \`immutable: true\`, and cannot be changed`;
-      throw ApiError.invalid(resource, name, [forbidden("immutable", why)]);
+      throw ApiError.invalid(resource, name, [immutable(forbidden("immutable", why))]);
     }
   }
   if (after !== undefined) await warnAboutVariantFaults(context, request, after);
