@@ -1,9 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { ApiError } from "./api-error.ts";
+import { ApiError, explainRefusal } from "./api-error.ts";
 import { daemonSetResource } from "./kinds/apps/daemon-set.ts";
 import { podResource } from "./kinds/pod.ts";
 import { parseOrRefuse } from "./parse-object.ts";
 import { required } from "./validation/cause.ts";
+import { validateUnchanged } from "./validation/object-meta.ts";
 
 describe("ApiError", () => {
   const cases: [ApiError, number, string, string][] = [
@@ -65,4 +66,14 @@ describe("parseOrRefuse", () => {
       expect.objectContaining({ code, message: expect.stringMatching(message) }),
     );
   });
+});
+
+it("gives a client the cause of a refusal, and its fixed fields, apart from the message", () => {
+  const receive = (error: ApiError) => ApiError.fromReply(error.code, error.toStatus());
+  const fixed = receive(ApiError.invalid(podResource, "a", validateUnchanged("spec.a", 1, 2)));
+  expect(explainRefusal(fixed)).toBe("spec.a: Invalid value: 1: field is immutable");
+  expect(fixed.details?.causes).toMatchObject([{ field: "spec.a", isImmutable: true }]);
+  expect(explainRefusal(receive(ApiError.forbidden(podResource, "a", "exceeded quota")))).toBe("exceeded quota");
+  expect(receive(ApiError.unauthorized()).details).toEqual({ isCredentialRefused: true });
+  expect(receive(ApiError.unauthorized("it has expired")).details).toBeUndefined();
 });

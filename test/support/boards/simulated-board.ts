@@ -7,8 +7,10 @@ import { SliceHolder } from "#agent/link/slice-holder.ts";
 import { persistentVolumeSchema } from "#api/kinds/persistent-volume.ts";
 import { stoppedByOrder } from "#api/kinds/pod-disruption.ts";
 import { formatTime } from "#api/meta/time.ts";
+import { nextVersionAnnotation } from "#api/pod-references.ts";
 import { containerOrderAnnotation } from "#api/rules/container-order.ts";
 import { boardsToReclaim } from "#api/rules/volumes/reclaiming.ts";
+import { buildReadinessCondition } from "#capabilities/rollouts/contract/next-version.ts";
 import type { Environment } from "#client/controller.ts";
 import type { Clock } from "#lib/clock.ts";
 import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
@@ -22,6 +24,10 @@ function isOnOtherBoard(pod: SliceObject, board: string): boolean {
 
 function readOrder({ metadata }: SliceObject): string | undefined {
   return Object(metadata["annotations"])[containerOrderAnnotation.key];
+}
+
+function readAnnouncedVersion({ metadata }: SliceObject): string | undefined {
+  return JSON.parse(Object(metadata["annotations"])[nextVersionAnnotation] ?? "{}").version;
 }
 
 function hasStopOrder(pod: SliceObject): boolean {
@@ -39,12 +45,16 @@ export class SimulatedBoard {
   readonly #running = new Map<string, SliceObject>();
   /** By uid: how often an order has started the pod's containers again. */
   readonly #restarts = new Map<string, number>();
+  /** By uid: the last status, without the answer to an announcement. */
+  readonly #statuses = new Map<string, Readonly<Record<string, unknown>>>();
   /** Uids of pods in the order of their start. */
   readonly started: string[] = [];
   /** What its next session gives as its kubelet's version. */
   version = "test";
   /** While false, pods run but do not become ready. */
   healthy = true;
+  /** Whether it has the images of an announced version at once. If not, the test gives its answers. */
+  fetchesAtOnce = true;
   /** The exit code of pods that end as soon as they start; undefined for those that run on. */
   endsAtOnce: (pod: SliceObject) => number | undefined = () => undefined;
 
@@ -125,8 +135,13 @@ export class SimulatedBoard {
     for (const uid of this.#running.keys()) if (!wanted.has(uid)) this.#running.delete(uid);
     for (const [uid, pod] of wanted) {
       const known = this.#running.get(uid);
-      if (known !== undefined && readOrder(known) === readOrder(pod)) continue;
       this.#running.set(uid, pod);
+      if (known !== undefined && readOrder(known) === readOrder(pod)) {
+        const status = this.#statuses.get(uid);
+        const isAsked = this.fetchesAtOnce && readAnnouncedVersion(known) !== readAnnouncedVersion(pod);
+        if (isAsked && status !== undefined) this.#sendStatus(pod, uid, status);
+        continue;
+      }
       if (known === undefined) this.started.push(uid);
       else if (!hasStopOrder(pod)) this.#restarts.set(uid, (this.#restarts.get(uid) ?? 0) + 1);
       this.#reportStatus(pod, uid);
@@ -150,6 +165,7 @@ export class SimulatedBoard {
     const state = { terminated: { exitCode, finishedAt: lastTransitionTime } };
     const container = { name: "main", state, ready: false, restartCount: 0, image: "", imageID: "" };
     const status = { phase: exitCode === 0 ? "Succeeded" : "Failed", conditions, containerStatuses: [container] };
+    this.#statuses.delete(String(uid));
     this.#session.report({ type: "podStatus", namespace, name, uid: String(uid), status });
   }
 
@@ -168,7 +184,6 @@ export class SimulatedBoard {
       this.#reportEnd(object, exitCode);
       return;
     }
-    const { name, namespace = "" } = object.metadata;
     const own = this.statusOf(object);
     const status = this.healthy && own === undefined ? "True" : "False";
     const lastTransitionTime = formatTime(this.#clock.now());
@@ -182,6 +197,15 @@ export class SimulatedBoard {
       ...this.#followOrder(object, uid),
       ...own,
     };
-    this.#session.report({ type: "podStatus", namespace, name, uid, status: pod });
+    this.#sendStatus(object, uid, pod);
+  }
+
+  #sendStatus(pod: SliceObject, uid: string, status: Readonly<Record<string, unknown>>): void {
+    this.#statuses.set(uid, status);
+    const { name, namespace = "" } = pod.metadata;
+    const version = this.fetchesAtOnce ? readAnnouncedVersion(pod) : undefined;
+    const answer = version && buildReadinessCondition(version, { reason: "Ready", message: "it has the images" });
+    const conditions = [status["conditions"] ?? [], answer || []].flat();
+    this.#session.report({ type: "podStatus", namespace, name, uid, status: { ...status, conditions } });
   }
 }

@@ -1,10 +1,3 @@
-/**
- * Fetch first, switch later. The leader announces a workload's next version on the pod that it will replace. The board
- * fetches the images and answers with a pod condition. The leader deletes the pod only when the condition is true.
- */
-
-import { timeZoneAnnotation } from "#api/board-labels.ts";
-import type { Node } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
@@ -13,10 +6,6 @@ import { isWithinHours, type RolloutHours } from "./hours.ts";
 
 /** A pod's condition: the board's answer to the announcement of a next version. */
 export const nextVersionCondition = "bramble.io/NextVersionReady";
-
-export function supportsImagePrefetch({ metadata }: Node): boolean {
-  return metadata.annotations?.[timeZoneAnnotation] !== undefined;
-}
 
 const reasons = [
   "Ready",

@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { timeZoneAnnotation } from "#api/board-labels.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import { serviceAccountResource } from "#api/kinds/service-account.ts";
@@ -13,19 +12,15 @@ import { buildReadinessCondition, type Readiness } from "../../contract/next-ver
 let fleet: RolloutFleet;
 beforeEach(async () => {
   fleet = await RolloutFleet.start("DaemonSet");
-  const patch = { metadata: { annotations: { [timeZoneAnnotation]: "UTC" } } };
-  // b4 has not reported its time zone, and is not asked.
-  for (const name of ["b1", "b2", "b3"]) await fleet.small.client.mergePatch(nodeResource, { name }, patch);
+  // Only b4 answers by itself.
+  for (const [name, board] of fleet.small.boards) board.fetchesAtOnce = name === "b4";
 });
 afterEach(() => fleet.small.stop());
 
 const boards = ["b1", "b2", "b3", "b4"];
-const askAllBoards = () =>
-  fleet.small.client.mergePatch(
-    nodeResource,
-    { name: "b4" },
-    { metadata: { annotations: { [timeZoneAnnotation]: "UTC" } } },
-  );
+function answerForAllBoards(): void {
+  for (const board of fleet.small.boards.values()) board.fetchesAtOnce = false;
+}
 
 async function answer(board: string, reason: Readiness["reason"]): Promise<void> {
   const pod = (await fleet.pods()).find(({ spec }) => spec.nodeName === board);
@@ -103,7 +98,7 @@ it("shows an image that cannot be fetched on one pod that never runs, and restar
 
 it("undoes a version whose image does not exist, but not one whose download is delayed", async () => {
   await fleet.setPolicy({ deadlineSeconds: 10 });
-  await askAllBoards();
+  answerForAllBoards();
   await fleet.create({ "bramble.io/rollout-policy": "careful" });
   await fleet.setImage("v2");
   for (const board of boards) await answer(board, "FetchDelayed");
@@ -119,7 +114,7 @@ it("gives the one place of a stage to the next board if the first cannot fetch, 
     deadlineSeconds: 10,
     stages: [{ name: "one", count: 1, waitSeconds: 15 }, { name: "rest" }],
   });
-  await askAllBoards();
+  answerForAllBoards();
   await fleet.create({ "bramble.io/rollout-policy": "careful" });
   await fleet.setImage("v2");
   await answer("b1", "FetchFailed");

@@ -20,7 +20,7 @@ import type { DaemonSetPlan } from "#controllers/daemon-set/plan.ts";
 import { isOutdated } from "#controllers/daemon-set/rollout.ts";
 import { waitsForSuccessor } from "#controllers/replacement.ts";
 import { memoize } from "#lib/memoize.ts";
-import { readNextVersionReadiness, supportsImagePrefetch } from "../../contract/next-version.ts";
+import { readNextVersionReadiness } from "../../contract/next-version.ts";
 import { isVerdictOfBoard, trialAnnotation, trialOrder } from "../../contract/trial.ts";
 import type { TimedLimits } from "../stages/rollout-limits.ts";
 
@@ -148,7 +148,6 @@ function choosePodForAnnouncement(
   limits: TimedLimits | undefined,
   keepsImages: KeepsImages,
 ): Pod | undefined {
-  if (!supportsImagePrefetch(board.node)) return undefined;
   const bound = board.live.filter(({ spec }) => spec.nodeName !== undefined);
   if (limits?.hours !== undefined && !arePodsAbandoned(board, limits)) return bound[0];
   const working = bound.find((pod) => waitsForSuccessor(pod));

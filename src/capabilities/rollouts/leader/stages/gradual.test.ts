@@ -4,6 +4,7 @@ import { planDaemonSet } from "#controllers/daemon-set/plan.ts";
 import { podForBoard } from "#controllers/daemon-set/pod-for-board.ts";
 import { makeDaemonSet, makeNode, makePod, readyConditions } from "#test/support/client/objects.ts";
 import { resolvePolicy } from "../../contract/gradual-policy.ts";
+import { buildReadinessCondition } from "../../contract/next-version.ts";
 import { type RolloutPolicy, rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 import { readRolloutSettings } from "../../contract/stages/terms.ts";
 import { daemonSetRules } from "../daemon-set/fetch-first.ts";
@@ -17,9 +18,10 @@ function countTurns(rollingUpdate: object | undefined, stored?: RolloutPolicy): 
   const set = makeDaemonSet("till", { metadata, spec: rollingUpdate ? { updateStrategy } : {} });
   const version = templateHash(set);
   const names = Array.from({ length: 48 }, (_, index) => `b${index}`);
+  const fetched = buildReadinessCondition(version, { reason: "Ready", message: "" });
   const pods = names.map((board) => {
     const pod = podForBoard(set, board, "older", board);
-    const status = { phase: "Running", conditions: [...readyConditions] };
+    const status = { phase: "Running", conditions: [...readyConditions, fetched] };
     return makePod(board, { metadata: pod.metadata, spec: { ...pod.spec, nodeName: board }, status });
   });
   const limits = buildRolloutLimits(

@@ -15,7 +15,7 @@ import { isVolumeReachable } from "#api/rules/volumes/volume-board.ts";
 import type { NextVersion } from "#capabilities/images/contract/announced-version.ts";
 import { acceptsAnyArchitecture } from "#capabilities/images/contract/architectures.ts";
 import type { Replacement } from "#controllers/replacement.ts";
-import { readNextVersionReadiness, supportsImagePrefetch } from "../../contract/next-version.ts";
+import { readNextVersionReadiness } from "../../contract/next-version.ts";
 import { boardAcceptsPod, isTiedToBoard } from "../stages/on-boards.ts";
 
 export interface FetchPlan {
@@ -32,7 +32,7 @@ export interface FetchPlan {
 export function planFetch({ old, next, version }: Replacement, nodes: readonly Node[]): FetchPlan {
   const board = old.spec.nodeName;
   const node = nodes.find(({ metadata }) => metadata.name === board);
-  if (node === undefined || !supportsImagePrefetch(node) || !boardAcceptsPod(node, next.spec)) return {};
+  if (node === undefined || !boardAcceptsPod(node, next.spec)) return {};
   const announcement = buildAnnouncement(next, version);
   const answer = readNextVersionReadiness(old, version);
   if (answer?.reason === "Ready") return { announcement };

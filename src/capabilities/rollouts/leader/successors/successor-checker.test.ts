@@ -1,6 +1,5 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { z } from "zod";
-import { timeZoneAnnotation } from "#api/board-labels.ts";
 import { configMapResource } from "#api/kinds/config-map.ts";
 import { namespaceResource } from "#api/kinds/namespace.ts";
 import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
@@ -38,10 +37,9 @@ const listAnnouncing = async () => (await fleet.pods()).filter((pod) => announce
 const setContainer = (more: object) =>
   fleet.patch({ spec: { template: { spec: { containers: [{ name: "main", image: "v2", ...more }] } } } });
 
-/** Without this, the boards are of a release that is not asked to fetch. */
-async function letBoardsFetch(): Promise<void> {
-  const patch = { metadata: { annotations: { [timeZoneAnnotation]: "UTC" } } };
-  for (const name of fleet.small.boards.keys()) await fleet.small.client.mergePatch(nodeResource, { name }, patch);
+/** The test then gives the boards' answers. */
+function slowDownFetches(): void {
+  for (const board of fleet.small.boards.values()) board.fetchesAtOnce = false;
 }
 
 async function answer(reason: Readiness["reason"], pods?: readonly Pod[]): Promise<void> {
@@ -96,7 +94,7 @@ const fetchingCases: readonly Case[] = [
 describe.each(fetchingCases)("%s", (_, kind, spec) => {
   it("keeps its pods while the image cannot be fetched, and restarts none at an undo", async () => {
     fleet = await RolloutFleet.start(kind);
-    await letBoardsFetch();
+    slowDownFetches();
     await fleet.create({}, "v1", spec);
     const uids = await readUids();
     await fleet.setImage("mistyped");
@@ -117,7 +115,7 @@ describe.each(fetchingCases)("%s", (_, kind, spec) => {
 
   it("starts the corrected version on the boards that have fetched it, with the builds that they have fetched", async () => {
     fleet = await RolloutFleet.start(kind);
-    await letBoardsFetch();
+    slowDownFetches();
     await fleet.create({}, "v1", spec);
     await fleet.setImage("mistyped");
     await waitsFor("Fetching");
@@ -137,7 +135,7 @@ describe.each(fetchingCases)("%s", (_, kind, spec) => {
 
   it("scales down and to zero during a wait", async () => {
     fleet = await RolloutFleet.start(kind);
-    await letBoardsFetch();
+    slowDownFetches();
     await fleet.create({}, "v1", spec);
     await fleet.setImage("mistyped");
     await waitsFor("Fetching");
@@ -150,7 +148,7 @@ describe.each(fetchingCases)("%s", (_, kind, spec) => {
 
   it("is undone if one board cannot fetch, which is no verdict on the build", async () => {
     fleet = await RolloutFleet.start(kind);
-    await letBoardsFetch();
+    slowDownFetches();
     await fleet.setPolicy({ deadlineSeconds: 10 });
     await fleet.create({ "bramble.io/rollout-policy": "careful" }, "v1", spec);
     const uids = await readUids();
@@ -163,32 +161,35 @@ describe.each(fetchingCases)("%s", (_, kind, spec) => {
   });
 });
 
-describe.each<Case>([...fetchingCases, ["a DaemonSet", "DaemonSet", {}]])("%s on older boards", (_, kind, spec) => {
-  it("keeps its pods until Pod Security takes the new one, and its ConfigMap has the key", async () => {
-    fleet = await RolloutFleet.start(kind);
-    await enforce("baseline");
-    await fleet.create({}, "v1", spec);
-    const uids = await readUids();
-    const env = [
-      { name: "A", valueFrom: { configMapKeyRef: { name: "settings", key: "a" } } },
-      { name: "B", valueFrom: { secretKeyRef: { name: "absent", key: "b", optional: true } } },
-    ];
-    await setContainer({ env, securityContext: { privileged: true } });
-    await waitsFor("PodRefused");
-    expect((await readWait())?.message).toMatch(
-      /^the new pod would be refused: violates PodSecurity "baseline:latest"/,
-    );
-    await enforce(null);
-    await waitsFor("ValuesMissing");
-    expect((await readWait())?.message).toBe("ConfigMap settings does not exist: create it");
-    await createSettings({ other: "1" });
-    await fleet.small.pass(successorRecheckMs + 500);
-    expect((await readWait())?.message).toMatch(/^ConfigMap settings has no key a on b\d: set it$/);
-    expect(await readUids()).toEqual(uids);
-    await setSettings({ a: "1" });
-    await fleet.runs(all("v2"));
-  });
-});
+describe.each<Case>([...fetchingCases, ["a DaemonSet", "DaemonSet", {}]])(
+  "%s whose boards have the images",
+  (_, kind, spec) => {
+    it("keeps its pods until Pod Security takes the new one, and its ConfigMap has the key", async () => {
+      fleet = await RolloutFleet.start(kind);
+      await enforce("baseline");
+      await fleet.create({}, "v1", spec);
+      const uids = await readUids();
+      const env = [
+        { name: "A", valueFrom: { configMapKeyRef: { name: "settings", key: "a" } } },
+        { name: "B", valueFrom: { secretKeyRef: { name: "absent", key: "b", optional: true } } },
+      ];
+      await setContainer({ env, securityContext: { privileged: true } });
+      await waitsFor("PodRefused");
+      expect((await readWait())?.message).toMatch(
+        /^the new pod would be refused: violates PodSecurity "baseline:latest"/,
+      );
+      await enforce(null);
+      await waitsFor("ValuesMissing");
+      expect((await readWait())?.message).toBe("ConfigMap settings does not exist: create it");
+      await createSettings({ other: "1" });
+      await fleet.small.pass(successorRecheckMs + 500);
+      expect((await readWait())?.message).toMatch(/^ConfigMap settings has no key a on b\d: set it$/);
+      expect(await readUids()).toEqual(uids);
+      await setSettings({ a: "1" });
+      await fleet.runs(all("v2"));
+    });
+  },
+);
 
 describe.each<Case>([...fetchingCases, ["a DaemonSet", "DaemonSet", {}]])("%s that waits", (_, kind, spec) => {
   it.each([
@@ -196,7 +197,7 @@ describe.each<Case>([...fetchingCases, ["a DaemonSet", "DaemonSet", {}]])("%s th
     ["a Secret", { envFrom: [{ secretRef: { name: "absent" } }] }],
   ])("keeps the pods that restart during the wait for %s", async (awaited, change) => {
     fleet = await RolloutFleet.start(kind);
-    if (awaited === "a download") await letBoardsFetch();
+    if (awaited === "a download") slowDownFetches();
     await fleet.create({}, "v1", spec);
     const uids = await readUids();
     await setContainer(change);
@@ -207,7 +208,7 @@ describe.each<Case>([...fetchingCases, ["a DaemonSet", "DaemonSet", {}]])("%s th
 
   it("has an image of another architecture fetched if the new template allows that", async () => {
     fleet = await RolloutFleet.start(kind);
-    await letBoardsFetch();
+    slowDownFetches();
     await fleet.create({}, "v1", spec);
     await fleet.patch({ spec: { template: { metadata: { annotations: { [anyArchitectureAnnotation]: "true" } } } } });
     await fleet.small.until("it is announced", async () => (await listAnnouncing()).length > 0);
@@ -218,7 +219,7 @@ describe.each<Case>([...fetchingCases, ["a DaemonSet", "DaemonSet", {}]])("%s th
 
 it("keeps the pods of a Deployment with surge that lets all of them be unavailable", async () => {
   fleet = await RolloutFleet.start("Deployment");
-  await letBoardsFetch();
+  slowDownFetches();
   await fleet.create({}, "v1", { strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: "100%" } } });
   const uids = await readUids();
   await fleet.setImage("v2");
@@ -235,7 +236,7 @@ describe("a Deployment with Recreate", () => {
     await fleet.patch({ spec: { replicas: 1, template: { spec: more } } });
     await fleet.small.pass(2_000);
     await fleet.runs(["v1"]);
-    await letBoardsFetch();
+    slowDownFetches();
     return (await fleet.pods())[0];
   }
 
@@ -248,7 +249,7 @@ describe("a Deployment with Recreate", () => {
         ),
       );
     await cordon(true);
-    await letBoardsFetch();
+    slowDownFetches();
     await fleet.create({}, "v1", recreate);
     await cordon(false);
     await fleet.setImage("v2");
@@ -261,7 +262,7 @@ describe("a Deployment with Recreate", () => {
 
   it("does not wait for the sake of pods that do not work", async () => {
     fleet = await RolloutFleet.start("Deployment");
-    await letBoardsFetch();
+    slowDownFetches();
     await fleet.create({}, "crashes", recreate);
     await setContainer({ envFrom: [{ secretRef: { name: "absent" } }] });
     await fleet.runs(all("v2"));
