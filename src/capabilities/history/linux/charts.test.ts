@@ -21,9 +21,10 @@ async function readHeat({ charts }: { charts: FleetCharts }, range: ChartRange =
   return (await charts.read(b1, range)).lines["celsius"]?.peak.filter((value) => value !== null) ?? [];
 }
 
+/** At 90 °C the board's clock is also wrong, which is a problem that follows from the measurement alone. */
 function measureHeat(fleet: ChartFleet, values: readonly number[], everyMs = minuteMs): void {
   for (const temperatureCelsius of values) {
-    fleet.measure("b1", { temperatureCelsius });
+    fleet.measure("b1", { temperatureCelsius, ...(temperatureCelsius === 90 && { clockBehindSeconds: 600 }) });
     fleet.clock.advance(everyMs);
   }
 }

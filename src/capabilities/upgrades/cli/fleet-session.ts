@@ -6,7 +6,7 @@ import { resolvePolicy } from "#capabilities/rollouts/contract/gradual-policy.ts
 import { rolloutPolicyResource } from "#capabilities/rollouts/contract/rollout-policy.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
 import { ApiClient } from "#client/api-client.ts";
-import { isAlreadyExists, isNotFound } from "#client/refusal.ts";
+import { isAlreadyExists } from "#client/refusal.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { poll, retry } from "#lib/poll.ts";
 
@@ -30,15 +30,9 @@ export class FleetSession {
     return new FleetSession(await connect(), connect, io);
   }
 
-  /** Reads an object. Distinguishes a missing object from a kind that the voter does not support. */
+  /** Lists the kind, so that a wrong server is not taken for a missing object. */
   async find<T extends ApiObject>(resource: Resource<T>, name: string): Promise<T | undefined> {
-    const { items } = await this.client.list(resource).catch((cause: unknown) => {
-      if (!isNotFound(cause)) throw cause;
-      throw new UsageError(
-        "this voter runs a release that can neither upgrade nor reboot boards: install a later one on each board by hand, once",
-        { cause },
-      );
-    });
+    const { items } = await this.client.list(resource);
     return items.find(({ metadata }) => metadata.name === name);
   }
 

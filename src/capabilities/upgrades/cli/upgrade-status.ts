@@ -41,14 +41,13 @@ export function hasSettled({ metadata, status: { phase = "Checking", observedGen
 export async function followUpgrade(session: FleetSession, upgrade: Upgrade): Promise<void> {
   const print = createChangePrinter(session.io);
   const ended = await session.follow(upgradeResource, upgrade, (now) => {
-    const { boards = [], phase, message = "", observedGeneration } = now.status;
+    const { boards = [], phase, message = "", isBetweenTurns, observedGeneration } = now.status;
     if (observedGeneration !== now.metadata.generation) return false;
     for (const { name, state, message: why } of boards)
       if (state !== "Checking" && (state !== "Waiting" || why))
         print(name, why ? `${state}: ${toOneLine(why)}` : state);
     const isBusy = boards.some(({ state }) => ["Checking", "Fetching", "Staging", "Switching"].includes(state));
-    if (phase === "Running" && !isBusy && !/^(waiting for|it is the turn)/.test(message))
-      print("waiting", toOneLine(message));
+    if (phase === "Running" && !isBusy && !isBetweenTurns) print("waiting", toOneLine(message));
     return hasSettled(now);
   });
   requireSuccess(ended);

@@ -61,6 +61,7 @@ export const upgradeStatusSchema = define(
       .enum(["Checking", "Refused", "Running", "Paused", "Stopped", "Complete", "GoingBack", "Undone"])
       .optional(),
     message: text,
+    isBetweenTurns: flag,
     observedGeneration: int64,
     attempt: int32,
     back: flag,
@@ -71,6 +72,7 @@ export const upgradeStatusSchema = define(
   {
     phase: "`Refused`: a check has failed, and nothing has changed. `Stopped`: the release has failed on a board.",
     message: "What the upgrade waits for, or why it has ended.",
+    isBetweenTurns: "Whether it waits only for the boards whose turn it is, and not for a person, a stage or an hour.",
     attempt: "The attempt that the boards' states belong to.",
     back: "Whether the boards' states describe a rollback.",
     approval: "The stage that is waiting for approval.",

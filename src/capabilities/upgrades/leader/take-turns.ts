@@ -30,6 +30,7 @@ export interface Turns {
   readonly steps: ReadonlyMap<string, UpgradeStep>;
   readonly handOverTo: string | undefined;
   readonly message: string;
+  readonly isBetweenTurns?: true;
 }
 
 /** The fraction of non-voters that restart together. Smaller for a system upgrade, which stops their pods. */
@@ -71,7 +72,8 @@ export function planTurns(facts: TurnFacts, fleet: FleetState): Turns {
     if (!isSwitching(board) || step === "start") steps.set(name, isStaged && turn.type === "go" ? "start" : "stage");
   }
   const wait = [waits[0] ?? facts.open.wait, describeBusyBoards(boards)].filter(Boolean).join("; ") || undefined;
-  return { steps, handOverTo, message: describeTurn(taken, due, wait) };
+  const isBetweenTurns = taken.length > 0 || wait === undefined;
+  return { steps, handOverTo, message: describeTurn(taken, due, wait), ...(isBetweenTurns && { isBetweenTurns }) };
 }
 
 function describeBusyBoards(boards: readonly ObservedBoard[]): string | undefined {
