@@ -26,6 +26,7 @@ import { messageOf } from "#lib/errors.ts";
 import { inParallel } from "#lib/in-parallel.ts";
 import type { BoardHardware } from "#protocol/board-hardware.ts";
 import { votersPath } from "#protocol/operations-exchange.ts";
+import { withoutLogLines } from "#protocol/telemetry/news.ts";
 import { overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
 import { fetchBoardHardware } from "./hardware-command.ts";
 import type { MonitoringActions } from "./monitoring-actions.ts";
@@ -112,7 +113,11 @@ async function listFleetFiles(
   const parts: Parts = {
     "fleet/version.json": () => get("/version"),
     "fleet/voters.json": () => get(votersPath),
-    "fleet/applications-and-problems.json": async () => overviewSchema.parse(await get(overviewPath)),
+    "fleet/applications-and-problems.json": async () => {
+      // A report is given to strangers, so it does not rely on the voter to leave out log lines.
+      const overview = overviewSchema.parse(await get(overviewPath));
+      return { ...overview, attention: overview.attention.map(withoutLogLines) };
+    },
     "fleet/boards.json": () =>
       nodes.map(({ metadata: { name, labels }, spec, status: { images: _, ...status } }) => ({
         name,
