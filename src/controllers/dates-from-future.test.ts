@@ -59,8 +59,9 @@ it("a deleted pod on a lost board holds no Deployment up", () => {
 it("a pod leaves a lost board", () => {
   const clock = new VirtualClock(nowMs);
   const ages = new SteadyAges(clock);
-  const pods = [makePod("web", { metadata, spec: { nodeName: "b1" } })];
   const taint = { key: "node.kubernetes.io/unreachable", effect: "NoExecute" } as const;
+  const tolerations = [{ ...taint, operator: "Exists", tolerationSeconds: 60 } as const];
+  const pods = [makePod("web", { metadata, spec: { nodeName: "b1", tolerations } })];
   const correctMs = (dateMs: number) => ages.correctMs(dateMs, clock.nowMs());
   const plan = () => planTaintEviction([{ taint, sinceMs: futureMs }], pods, () => false, clock.nowMs(), correctMs);
   expect(plan()).toEqual({ evict: [], recheckMs: 60_000 });

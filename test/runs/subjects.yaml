@@ -61,7 +61,8 @@ theft:
 updates:
   - test/{disk,lab}/*updates.*
 upgrades:
-  - test/integration/{upgrade/**,fuzz/release-lists.*}
+  - src/{migrations,previous-release}/**
+  - test/integration/{upgrade/**,fuzz/release-lists.*,previous-status-messages.*}
   - test/{disk,lab,simulation/rollouts}/*{mixed,stored,upgrade}*
 volumes:
   - test/simulation/{copies,rehearsal}/**

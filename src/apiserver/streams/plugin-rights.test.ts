@@ -81,7 +81,7 @@ describe("a plugin's stream", () => {
   it.each([
     [image, "loader", "imageUpload"],
     [release, "upgrader", "imageUpload"],
-    [volume, "both", "volumeRemove"],
+    [volume, "both", "volumeWrite"],
     [ssh, "visitor", "remoteAccess"],
     [tunnel, "tunneller", "remoteAccess"],
   ])("at %s reaches the board for %s", async (path, user, type) => {

@@ -73,6 +73,6 @@ export async function waitForVolumeData(
     const node = await retryUntilVoterAnswers(session, () => read(session, nodeResource, board));
     const answer = volumeReportOf(node)?.begun.find((each) => each.volume === name && each.id === id);
     if (answer?.problem !== undefined) throw new UsageError(`${board} cannot do that: ${answer.problem}`);
-    return false;
+    return answer !== undefined;
   });
 }
