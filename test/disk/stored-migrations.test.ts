@@ -1,4 +1,5 @@
 /** The fleets of all formats are migrated, also if the power fails meanwhile. Data of a newer format is refused. */
+
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,6 +7,8 @@ import { describe, expect, it } from "vitest";
 import { decodeSnapshotFile, encodeSnapshotFile } from "#apiserver/operations/snapshot-file.ts";
 import { objectsOfNamespace } from "#apiserver/operations/snapshot-objects.ts";
 import { decodeObject, splitStoredLines } from "#apiserver/storage/object-codec.ts";
+import { saveTrustedKeys } from "#capabilities/upgrades/linux/trusted-keys.ts";
+import { resetBoard } from "#daemon/commands/reset.ts";
 import { restoreFleet } from "#daemon/commands/restore.ts";
 import { currentFormat, formatFile, formatKey } from "#migrations/contract/format.ts";
 import { type MigratedState, migrateState } from "#migrations/migrate-state.ts";
@@ -104,6 +107,8 @@ describe("a newer format", () => {
     writeFileSync(join(dataDir, formatFile), newer);
     const before = listFiles(dataDir);
     await expect(askVoter(dataDir, async () => {})).rejects.toThrow(refusal);
+    await expect(resetBoard({ dataDir, keepsData: true, keepsPods: true })).rejects.toThrow(refusal);
+    await expect(saveTrustedKeys(dataDir, [])).rejects.toThrow(refusal);
     expect(listFiles(dataDir)).toBe(before);
   });
 

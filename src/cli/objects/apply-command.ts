@@ -1,6 +1,7 @@
 /** `bramble apply`: creates and updates objects from manifests, by server-side apply, and prunes. */
 
 import { ApiError } from "#api/api-error.ts";
+import { describeRemoval } from "#api/removed-versions.ts";
 import { applyObject } from "#api/requests/apply-object.ts";
 import { deleteObject, findObject, formatPlainName } from "#api/requests/plain-objects.ts";
 import { describeUnobeyedByHand } from "#api/rules/manifests/foreign-instructions.ts";
@@ -84,6 +85,11 @@ export function selectManifests(
   const chosen = manifests.filter(({ metadata }) => matchesRequirements(parsed.requirements, metadata.labels));
   if (chosen.length === 0) throw new UsageError(`no object of the manifests has the labels ${selector}: add them`);
   for (const manifest of chosen) requireName(manifest);
+  const removed = chosen.flatMap(({ apiVersion, kind, metadata }) => {
+    const why = describeRemoval(apiVersion, kind);
+    return why === undefined ? [] : `${kind} ${metadata.name}: ${why}`;
+  });
+  if (removed.length > 0) throw new UsageError(`nothing was changed. ${removed.join("; ")}`);
   return chosen;
 }
 

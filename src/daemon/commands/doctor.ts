@@ -10,6 +10,7 @@ import { examineVoterOnly, runChecks } from "#doctor/examine.ts";
 import { type AppliedFix, type DoctorReport, describeStep } from "#doctor/finding.ts";
 import type { HostRoot } from "#doctor/ports.ts";
 import { clockFloorMs } from "#lib/fleet-clock.ts";
+import { formatFile, requireReadableFormat } from "#migrations/contract/format.ts";
 import { applyFix } from "#platform/host/doctor/apply-fix.ts";
 import { directoryRoot } from "#platform/host/doctor/directory-root.ts";
 import { gatherHostFacts } from "#platform/host/doctor/gather-host-facts.ts";
@@ -48,6 +49,7 @@ export async function examineBoard(
     const text = await root.text(join(dataDir, clockFloorFile));
     return Math.max(clockFloorMs, (text === undefined ? undefined : parseClockFloor(text)) ?? 0);
   };
+  requireReadableFormat(await root.text(join(dataDir, formatFile)), dataDir);
   const voterOnly = await isVoterOnly(root, dataDir);
   // The membership is read only once, because reading is slow and no fix changes it.
   const membership = voterOnly ? undefined : await readMembership(root, dataDir, ask);

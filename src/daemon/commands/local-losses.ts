@@ -21,6 +21,7 @@ export async function findLocalLosses(
   readOverview: (dataDir: string) => Promise<Overview | undefined> = askFleet,
 ): Promise<LocalLosses> {
   const directory = new FleetDirectory(dataDir);
+  await directory.requireReadable();
   const identity = await directory.findIdentity().catch(() => undefined);
   const { directories, backlogs } = keepsData
     ? { directories: [], backlogs: [] }

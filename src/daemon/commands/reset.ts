@@ -35,9 +35,10 @@ import { emptyDirectory, removeData } from "./remove-data.ts";
  */
 export async function resetBoard(options: ResetOptions): Promise<void> {
   const { dataDir, keepsMembership = false, keepsData = false, keepsPods = false } = options;
+  const directory = new FleetDirectory(dataDir);
+  await directory.requireReadable();
   // An earlier reset has removed the pods and the network.
   if (await hasOnlyKeptData(dataDir)) return removeData(options, boardMounts);
-  const directory = new FleetDirectory(dataDir);
   const { ports, voterOnly } = await readIdentityForReset(directory, keepsData);
   await requireStopped(directory);
   // A voter-only machine has no containers and no pod network to remove, but may have data from its time as a board.

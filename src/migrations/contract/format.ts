@@ -21,8 +21,9 @@ export interface FormatRecord {
 
 /** A damaged record counts as absent, because every step can be repeated. */
 export function parseFormatRecord(text: string | undefined): FormatRecord {
-  const schema = z.object({ format: z.int(), readableSince: z.int() });
-  return jsonAs(schema, text) ?? { format: unnamedFormat, readableSince };
+  const stored = jsonAs(z.object({ format: z.int(), readableSince: z.int().optional() }), text);
+  const format = stored?.format ?? unnamedFormat;
+  return { format, readableSince: stored?.readableSince ?? format };
 }
 
 /**

@@ -55,11 +55,20 @@ it("takes a person's link to another disk, and not that of a deleted claim", asy
   await takeOverFolder(folder, directory, true, calls);
   expect(readFileSync(join(directory, "rows"), "utf8")).toBe("milk");
   const next = directory.replace(/1$/, "2");
-  await takeOverFolder(folder, next, true, calls);
+  await takeOverFolder(folder, next, true, calls, [volume]);
   expect(statSync(next, { throwIfNoEntry: false })).toBeUndefined();
   mkdirSync(next);
-  await takeOverFolder(folder, next, true, calls);
+  await takeOverFolder(folder, next, true, calls, [volume]);
   expect(join(root, "shop", readlinkSync(folder))).toBe(next);
+});
+
+it("takes the data again for a fleet that was restored from before the takeover", async () => {
+  writeRows(folder);
+  await takeOverFolder(folder, directory, true, calls, [volume]);
+  const next = directory.replace(/1$/, "2");
+  await takeOverFolder(folder, next, true, calls, [volume.replace(/1$/, "2")]);
+  expect([next, folder].map((place) => readFileSync(join(place, "rows"), "utf8"))).toEqual(["milk", "milk"]);
+  expect(statSync(directory, { throwIfNoEntry: false })).toBeUndefined();
 });
 
 it("leaves a folder alone if the volume has had other data", async () => {

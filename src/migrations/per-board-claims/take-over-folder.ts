@@ -10,9 +10,16 @@ import { provisionedName } from "#capabilities/volumes/contract/directory-names.
 import { ignoreMissingPath } from "#lib/errors.ts";
 import { formerFolderOfNamespace } from "../contract/former-folders.ts";
 
-export const takeOverFormerFolder: TakeOverData = async (volume, directory, mayTake, calls) => {
+export const takeOverFormerFolder: TakeOverData = async (volume, directory, mayTake, calls, boardVolumes) => {
   const folder = findFormerFolder(volume, directory);
-  if (folder !== undefined) await takeOverFolder(folder, directory, mayTake, calls);
+  if (folder !== undefined)
+    await takeOverFolder(
+      folder,
+      directory,
+      mayTake,
+      calls,
+      boardVolumes.map(({ metadata }) => metadata.name),
+    );
 };
 
 /** Returns the path at which 0.9.0 kept the data of the volume's claim, if `directory` lies beside it. */
@@ -33,11 +40,14 @@ export async function takeOverFolder(
   directory: string,
   mayTake: boolean,
   calls: Pick<DiskCalls, "syncDirectory">,
+  volumeNames: readonly string[] = [],
 ): Promise<void> {
   const target = await readlink(folder).catch(() => "");
   if (target === basename(directory)) return;
-  // A link to another volume is that of a deleted claim. A person's link, as to an SSD, is taken like a folder.
-  const hasData = !provisionedName.test(target) && (await hasEntry(folder));
+  // A person's link, as to an SSD, is taken like a folder. A link to another volume is that of a deleted claim, unless the
+  // fleet does not know that volume: its state was restored from before the first takeover.
+  const source = provisionedName.test(target) ? join(dirname(folder), target) : folder;
+  const hasData = !volumeNames.includes(target) && (await hasEntry(source));
   const hasDirectory = await hasEntry(directory);
   if (hasData && (!mayTake || hasDirectory)) return;
   // The directories of volumes are open to every user, so only root may reach them.
@@ -49,7 +59,7 @@ export async function takeOverFolder(
   const link = siblingPath(directory, ".link-");
   if (await hasEntry(link)) await unlink(link);
   await symlink(basename(directory), link);
-  if (hasData) await rename(folder, directory);
+  if (hasData) await rename(source, directory);
   await rename(link, folder);
   await calls.syncDirectory(dirname(directory));
 }

@@ -206,6 +206,11 @@ export class FleetDirectory {
     return parseFormatRecord(await readIfThere(join(this.path, formatFile)));
   }
 
+  /** Throws `UsageError` if only a newer release can read the directory. */
+  async requireReadable(): Promise<void> {
+    requireReadableFormat(await readIfThere(join(this.path, formatFile)), this.path);
+  }
+
   writeFormat(record: string): Promise<void> {
     return writeDurably(join(this.path, formatFile), record);
   }
@@ -215,7 +220,7 @@ export class FleetDirectory {
    * read the directory. Every command reads the identity before it changes anything.
    */
   async findIdentity(): Promise<BoardIdentity | undefined> {
-    requireReadableFormat(await readIfThere(join(this.path, formatFile)), this.path);
+    await this.requireReadable();
     const text = await readIfThere(this.#identityPath);
     return text === undefined ? undefined : parseIdentity(text, this.#identityPath);
   }

@@ -24,4 +24,5 @@ export type TakeOverData = (
   directory: string,
   mayTake: boolean,
   calls: DiskCalls,
+  boardVolumes: readonly PersistentVolume[],
 ) => Promise<void>;

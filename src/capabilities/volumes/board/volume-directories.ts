@@ -289,7 +289,7 @@ export class VolumeDirectories implements DirectoryAccess {
 
   async #readState(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
     const awaitsData = hadDirectory(volume) || volume.metadata.annotations?.[beginWithAnnotation] !== undefined;
-    await this.#takeOverData?.(volume, directory, !awaitsData, this.calls);
+    await this.#takeOverData?.(volume, directory, !awaitsData, this.calls, this.#volumes());
     await this.disks.requireMounted(dirname(directory));
     await this.#finishOrUndoReplacement(directory);
     const marker = await readMarker(directory);

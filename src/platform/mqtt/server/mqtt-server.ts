@@ -5,7 +5,7 @@
 import "../packet-numbers.ts";
 import { Readable } from "node:stream";
 import { Aedes, type AedesOptions, type Client } from "aedes";
-import type { IConnectPacket, IPublishPacket, ISubscription, QoS } from "mqtt-packet";
+import type { IConnectPacket, IPublishPacket, ISubscription, Packet, QoS } from "mqtt-packet";
 import { assert } from "#lib/assert.ts";
 import { type ClientLine, type Explanation, explainError } from "./client-line.ts";
 
@@ -138,6 +138,7 @@ export class MqttServer {
   serve(handler: ClientHandler): void {
     this.#handlers.set(handler.line, handler);
     const client = this.#aedes.handle(handler.line);
+    Reflect.get(client, "_parser").prependListener("packet", keepRepeatedFilters);
     handler.line.onClosed = () => {
       client.close();
       handler.onClosed?.(client);
@@ -181,6 +182,13 @@ export class MqttServer {
       },
     };
   }
+}
+
+/** Aedes drops a filter that a SUBSCRIBE repeats. The later codes of its SUBACK would then belong to the wrong filters. */
+function keepRepeatedFilters(packet: Packet): void {
+  if (packet.cmd !== "subscribe") return;
+  const { subscriptions } = packet;
+  Object.defineProperty(packet, "subscriptions", { get: () => subscriptions, set() {} });
 }
 
 function toSubscription(granted: ISubscription & { readonly subscriptionIdentifier?: number }): Subscription {

@@ -189,6 +189,17 @@ it.each([true, false])(
   },
 );
 
+it("answers each filter of a SUBSCRIBE, also a repeated one", async () => {
+  const client = await (await startBroker()).connect();
+  const subscriptions = [
+    { topic: "a", qos: 0 } as const,
+    { topic: "a", qos: 0 } as const,
+    { topic: "b", qos: 1 } as const,
+  ];
+  client.send({ cmd: "subscribe", messageId: 1, subscriptions });
+  expect((await client.take("suback")).granted).toEqual([0, 0, 1]);
+});
+
 it("gives a command back to the forwarder if its only subscriber leaves without acknowledging it", async () => {
   const { broker, connect, returned, waitForClients } = await startBroker();
   const deliver = (text: string) =>
