@@ -1,10 +1,12 @@
-/** The pages for backups and claims, with a real API server. The test plays the board, and a leader of 0.8.0. */
+/** The pages for backups and claims, with a real API server. The test plays the board, and the leader's backups. */
+
 import type { Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { backupListPath } from "#capabilities/backups/contract/backup-catalogue.ts";
 import { restoreAnnotations } from "#capabilities/backups/contract/restoring.ts";
 import { copyPlanAnnotation, createInitialPlan } from "#capabilities/volumes/contract/copy-plan.ts";
 import { overviewPath } from "#protocol/telemetry/overview.ts";
+import { leadOrders } from "#test/support/capabilities/volumes/leader/moving-fleet.ts";
 import { Browser, signIn } from "./browser.ts";
 import { claimFilesTests } from "./claim-files-tests.ts";
 import { FixtureFleet, mayDoAll } from "./fixture-fleet.ts";
@@ -80,6 +82,32 @@ async function openRestore(claim: string, options: { readonly hasPod: boolean })
   await openTab(token, `#/backups/restore/shop/${claim}`);
 }
 
+/** Runs the leader's operations on claims until the test ends. */
+function lead(): void {
+  const { fleet } = fixture.https;
+  const leading = new AbortController();
+  const ticking = setInterval(() => fleet.clock.advance(100), 100);
+  leadOrders(fleet, leading.signal);
+  onTestFinished(() => {
+    clearInterval(ticking);
+    leading.abort(new Error("the test is over"));
+  });
+}
+
+/** Lets a policy refuse the deletion of pods until the test ends. */
+async function forbidStoppingPods(): Promise<void> {
+  const group = "/apis/admissionregistration.k8s.io/v1";
+  const resourceRules = [{ apiGroups: [""], apiVersions: ["v1"], operations: ["DELETE"], resources: ["pods"] }];
+  const metadata = { name: "keep" };
+  const spec = { matchConstraints: { resourceRules }, validations: [{ expression: "false" }] };
+  await fixture.create(`${group}/validatingadmissionpolicies`, { metadata, spec });
+  const binding = { policyName: "keep", validationActions: ["Deny"] };
+  await fixture.create(`${group}/validatingadmissionpolicybindings`, { metadata, spec: binding });
+  onTestFinished(async () => {
+    await fixture.https.fleet.send("DELETE", `${group}/validatingadmissionpolicybindings/keep`);
+  });
+}
+
 async function sendForm(verb: string): Promise<void> {
   await button(verb).click();
   await page.getByRole("heading", { level: 1, name: "Backups", exact: true }).waitFor();
@@ -89,9 +117,6 @@ beforeAll(async () => {
   fixture = await FixtureFleet.open();
   sampleFleet(fixture, 3, 1);
   await fillBackups(fixture);
-  // With this voter, the page takes the steps of a restore itself.
-  const status = { nodeInfo: { kubeletVersion: "v1.34.0+bramble.0.8.0" } };
-  await fixture.create("/api/v1/nodes", { metadata: { name: "b1" }, status });
   browser = await Browser.open();
   token = await fixture.token("administrator", mayDoAll);
   await openTab(token, "#/backups");
@@ -154,30 +179,29 @@ it("lets the application go on with its data if a pod may not be stopped", async
   await openRestore("orders", { hasPod: true });
   const effects = await page.getByRole("list", { name: "What will happen" }).textContent();
   expect(effects).toMatch(/1 pod will be stopped.*till-1 on pi-2.*shop\/orders and shop\/pictures.*orders-aside-pi-2/s);
-  await page.route(`**${podPath}`, (route) => route.fulfill({ status: 403, json: {} }), { times: 1 });
+  await forbidStoppingPods();
+  lead();
   await button("Stop and restore").click();
   await page.getByRole("alert").getByText("till-1 cannot be stopped").waitFor();
-  expect(await readHolds()).toEqual([undefined, undefined]);
+  await expect.poll(readHolds, patiently).toEqual([undefined, undefined]);
   await button("Back to the form").click();
   await page.getByRole("list", { name: "What will happen" }).waitFor();
 });
 
-it("offers to continue a restore whose tab was closed, and outlasts a short loss of the voter", async () => {
+it("goes on with a restore whose tab was closed, follows it again, and outlasts a short loss of the voter", async () => {
   await openRestore("orders", { hasPod: true });
-  let stops = 0;
-  page.on("request", (request) => (stops += Number(request.method() === "DELETE")));
+  lead();
   await page.getByRole("list", { name: "What will happen" }).waitFor();
   await button("Stop and restore").evaluate((element) => [element.click(), element.click()]);
   await expect.poll(async () => (await read(podPath)).metadata.deletionTimestamp, patiently).toBeDefined();
-  expect(stops).toBe(1);
 
   await openTab(token, "#/workloads/shop/deployments/till");
   await fixture.https.fleet.send("DELETE", podPath, { gracePeriodSeconds: 0 });
   const claim = page.getByRole("article", { name: "Claim orders" });
-  await claim.getByText("from the backup 3f9a01c2 is not finished. Its application cannot start").waitFor();
+  await expect.poll(readHolds, patiently).toEqual(claimNames.map(() => "restoring from backup nightly/3f9a01c2"));
+  await claim.getByText("from the backup 3f9a01c2 is under way. Its application cannot start").waitFor();
   await claim.getByRole("link", { name: "Continue" }).click();
   await button("Continue the restore").click();
-  await expect.poll(readHolds, patiently).toEqual(claimNames.map(() => "restoring from backup nightly/3f9a01c2"));
 
   const lost = page.waitForEvent("requestfailed");
   await page.route(/shop\/persistentvolumeclaims\?$/, (route) => route.abort(), { times: 2 });

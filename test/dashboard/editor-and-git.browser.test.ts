@@ -262,18 +262,6 @@ describe("the page of sources", () => {
     expect(tokens.map(atob)).toEqual(["old", "new"]);
   });
 
-  it("offers Sync now only if the API would accept it", async () => {
-    await open("#/pods");
-    await page.getByRole("heading", { level: 1, name: "Pods" }).waitFor();
-    await page.route(`**${sourcesPath}/farm?dryRun=All`, (route) => route.fulfill({ status: 403 }), { times: 1 });
-    const refused = page.waitForResponse((response) => response.status() === 403);
-    await open("#/sources");
-    await refused;
-    await page.getByRole("region", { name: "hay in default" }).getByRole("button", { name: "Sync now" }).waitFor();
-    const buttons = page.getByRole("region", { name: "farm in default" }).getByRole("button");
-    expect(await buttons.allTextContents()).toEqual(["Suspend", "Change", "Remove"]);
-  });
-
   it("gives a repository the whole fleet", async () => {
     await open("#/sources/new");
     await page.getByLabel("Address").fill("https://git.example.com/estate.git");

@@ -125,7 +125,8 @@ async function leadForTerm(options: LeaderOptions, term: number, signal: AbortSi
     ...(await collectInSlices(leader.clock, makeControllers(leader, extensions, scheduler.createBound))),
     ...api.boardJobs.leader(leader, signal).controllers,
     certificateSignerController(leader, clientSigner(store, caPem, leader.clock)),
-    migrationController({ ...leader, store }, isOnTrial),
+    // A demo has no program of its own, and must not look at this machine's.
+    migrationController({ ...leader, store }, async () => board.confinement === undefined && isOnTrial()),
     scheduler,
   ];
   await runControllers(leader, controllers, signal);

@@ -147,10 +147,9 @@ async function handOverFields(send: SendRequest, object: PlainObject): Promise<v
     const choose = (isDescribed: boolean) =>
       Object.fromEntries(spec.filter(([key]) => describedFields.includes(key) === isDescribed));
     if (Object.keys(choose(true)).length > 0) applied = uniteFields(applied, { "f:spec": choose(true) });
-    return {
-      ...entry,
-      fieldsV1: { ...fields, "f:spec": Object.keys(choose(false)).length > 0 ? choose(false) : undefined },
-    };
+    const { "f:spec": _, ...rest } = fields;
+    const kept = choose(false);
+    return { ...entry, fieldsV1: Object.keys(kept).length > 0 ? { ...rest, "f:spec": kept } : rest };
   });
   const own = { manager: applyManager, operation: "Apply", apiVersion, fieldsType: "FieldsV1", fieldsV1: applied };
   await mergePatch(send, pathOfObject(object), { metadata: { uid: metadata.uid, managedFields: [...others, own] } });

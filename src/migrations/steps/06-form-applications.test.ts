@@ -107,6 +107,13 @@ it("keeps Services, selectors and claims at the first edit, and drops what the f
   expect((await fleet.test.get(`${core}/services/plain`)).status).toBe(404);
 }, 60_000);
 
+it("closes a port that the very first edit removes", async () => {
+  await create(readFormObjects("diary"));
+  await formApplications.migrateState(fleet.client);
+  await applyKeptFile("diary", (text) => text.replace(/ +- "?5300.*\n/, ""));
+  expect((await get(`${core}/services/diary`)).spec.ports).toMatchObject([{ port: 3100 }]);
+}, 60_000);
+
 it("leaves an application alone that the form cannot show, or that comes from git", async () => {
   const changed = readFormObjects("plain").at(-1);
   changed.spec.template.spec.containers[0].livenessProbe = { exec: { command: ["true"] } };
