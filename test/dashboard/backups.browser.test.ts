@@ -188,29 +188,47 @@ it("lets the application go on with its data if a pod may not be stopped", async
   await page.getByRole("list", { name: "What will happen" }).waitFor();
 });
 
-it("goes on with a restore whose tab was closed, follows it again, and outlasts a short loss of the voter", async () => {
+/** Starts the restore of the application with its pod, and resolves once the leader stops that pod. */
+async function startRestore(): Promise<void> {
   await openRestore("orders", { hasPod: true });
   lead();
   await page.getByRole("list", { name: "What will happen" }).waitFor();
   await button("Stop and restore").evaluate((element) => [element.click(), element.click()]);
   await expect.poll(async () => (await read(podPath)).metadata.deletionTimestamp, patiently).toBeDefined();
+}
 
-  await openTab(token, "#/workloads/shop/deployments/till");
+/** Plays the board, which ends the pod and then brings the data. `meanwhile` runs while the claims wait for it. */
+async function finishRestore(meanwhile: () => Promise<unknown>): Promise<void> {
   await fixture.https.fleet.send("DELETE", podPath, { gracePeriodSeconds: 0 });
-  const claim = page.getByRole("article", { name: "Claim orders" });
   await expect.poll(readHolds, patiently).toEqual(claimNames.map(() => "restoring from backup nightly/3f9a01c2"));
-  await claim.getByText("from the backup 3f9a01c2 is under way. Its application cannot start").waitFor();
-  await claim.getByRole("link", { name: "Continue" }).click();
-  await button("Continue the restore").click();
-
-  const lost = page.waitForEvent("requestfailed");
-  await page.route(/shop\/persistentvolumeclaims\?$/, (route) => route.abort(), { times: 2 });
-  await lost;
-  const metadata = { annotations: { "bramble.io/restored": "<b>done</b>", "bramble.io/copying": null } };
+  await meanwhile();
+  const metadata = { annotations: { "bramble.io/restored": "<b>done</b>" } };
   for (const name of claimNames) {
     const path = `${shopPath}/persistentvolumeclaims/${name}`;
     await fixture.https.fleet.send("PATCH", path, { metadata }, "application/merge-patch+json");
   }
+  await expect.poll(readHolds, patiently).toEqual([undefined, undefined]);
+  await expect
+    .poll(async () => (await read(`${shopPath}/persistentvolumeclaims/orders`)).spec.operation, patiently)
+    .toBeUndefined();
+}
+
+it("goes on with a restore whose tab was closed, and says so in the next one", async () => {
+  await startRestore();
+  await openTab(token, "#/workloads/shop/deployments/till");
+  const claim = page.getByRole("article", { name: "Claim orders" });
+  await finishRestore(() =>
+    claim.getByText("from the backup 3f9a01c2 is under way. Its application cannot start").waitFor(),
+  );
+});
+
+it("follows a restore through a short loss of the voter", async () => {
+  await startRestore();
+  await finishRestore(async () => {
+    const lost = page.waitForEvent("requestfailed");
+    await page.route(/shop\/persistentvolumeclaims\/orders\??$/, (route) => route.abort(), { times: 2 });
+    await lost;
+  });
   await page.getByRole("heading", { name: "The restore is finished" }).waitFor();
   await page.getByText("The claim pictures is restored: <b>done</b>.").waitFor();
 });
