@@ -71,7 +71,9 @@ function followZone(
     return before !== undefined && isRight ? before : { name };
   }
   const lastMs = lastStart?.scheduledMs ?? 0;
-  const sameTimeOfDay = zonedTime(lastMs, findTimeZone(before.name) ?? name).toPlainDateTime().toZonedDateTime(name);
+  const sameTimeOfDay = zonedTime(lastMs, findTimeZone(before.name) ?? name)
+    .toPlainDateTime()
+    .toZonedDateTime(name);
   return { name, changedMs: Math.max(now.dateMs, sameTimeOfDay.epochMilliseconds) };
 }
 
