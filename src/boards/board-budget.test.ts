@@ -71,7 +71,8 @@ it.each([
   const messages = sentTo("b5", "fleet").map((text) => packPayload("fleet", Buffer.from(text)).length);
   expect(messages.length).toBeLessThanOrEqual(messagesMax);
   expect(messages.reduce((sum, bytes) => sum + bytes)).toBeLessThanOrEqual(bytesMax);
-  expect(sentTo("b5", "slice").length).toBeLessThanOrEqual(3);
+  // The announcement, the old pod's deletion and removal, and the new pod.
+  expect(sentTo("b5", "slice").length).toBeLessThanOrEqual(4);
   const { items: pods } = await fleet.client.list(podResource);
   expect(addressesOn("b5")).toEqual(pods.map(({ status }) => status.podIP).sort());
 });

@@ -114,10 +114,15 @@ describe("a fleet of three boards", () => {
     expect((await fleet.client.get(nodeResource, { name: "b3" })).spec.taints ?? []).toEqual([]);
   });
 
-  it("waits a minute for a board that died just before a change, says so, and goes on", async () => {
+  it("waits a minute for a board that died during its turn, says so, and goes on", async () => {
     await startWithDaemonSet();
-    fleet.boards.get("b1")?.cable.unplug();
+    const board = fleet.boards.get("b1") ?? expect.unreachable();
+    board.keeps = () => true;
     await changeImage("hello:2");
+    await fleet.until("b1 has its turn", () =>
+      board.slice.values().some(({ metadata }) => "deletionTimestamp" in metadata),
+    );
+    board.cable.unplug();
     const path = "/apis/apps/v1/namespaces/default/daemonsets/hello";
     const warnings = async () => (await fleet.test.api.request({ method: "GET", path }, administrator)).warnings;
     await fleet.until("whoever asks is told", async () => (await warnings()) !== undefined);
