@@ -84,6 +84,7 @@ describe("columns", () => {
     ReleaseTrust: "Name Keys Age",
     RolloutPolicy: "Name Stages Switch hours Age",
     ImageUpdate: "Name Mode Newer Age",
+    Project: "Name Revision Up-to-date Age Description",
     RolloutState: "Name Phase Stage Age Message",
     Standby: "Name Node Standby Ready Age Message",
     TelemetryExport: "Name Address Age Delivery",

@@ -10,13 +10,10 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { isTerminating } from "#api/kinds/pod-state.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { parseTime } from "#api/meta/time.ts";
-import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { versionOfPod, workedWithAnnotation } from "#api/rules/daemon-set/template-hash.ts";
 import { brokenInMs, hasNeverWorked, isFailing, isUnreported, provenInMs } from "#api/rules/pod-health.ts";
 import { availableInMs } from "../pod-availability.ts";
 import type { BoardView } from "./board-view.ts";
-
-/** Set by the fleet on a DaemonSet's pod that an update has created: the version that worked on its board before. */
-export const workedWithAnnotation = "bramble.io/worked-with";
 
 /** A pod that breaks within this time is taken for a failed update. A broken board has recovered after it, too. */
 const probationMs = 120_000;

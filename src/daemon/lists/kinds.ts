@@ -11,6 +11,7 @@ import { imagePinResource } from "#capabilities/images/contract/image-pin.ts";
 import { loadedImageResource } from "#capabilities/images/contract/loaded-image.ts";
 import { alertReceiverResource } from "#capabilities/monitoring/contract/alert-receiver.ts";
 import { telemetryExportResource } from "#capabilities/monitoring/contract/telemetry-export.ts";
+import { projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
 import { rolloutPolicyResource } from "#capabilities/rollouts/contract/rollout-policy.ts";
 import { rolloutStateResource } from "#capabilities/rollouts/contract/rollout-state.ts";
 import { standbyResource } from "#capabilities/sites/contract/standby.ts";
@@ -31,6 +32,7 @@ export const builtInKinds: KindTable = kubernetesKindsWith([
   loadedImageResource,
   manifestSourceResource,
   mqttBridgeResource,
+  projectResource,
   rebootResource,
   releaseTrustResource,
   rolloutPolicyResource,

@@ -59,6 +59,7 @@ export const minimalObjects: Readonly<Record<string, object>> = {
   },
   "bramble.io/v1/RolloutPolicy": { metadata: fleet, spec: { stages: [{ name: "all" }] } },
   "bramble.io/v1/ImageUpdate": { metadata },
+  "bramble.io/v1/Project": { metadata },
   "bramble.io/v1/RolloutState": { metadata, status: { version: "5d8f", phase: "Complete" } },
   "bramble.io/v1/Standby": { metadata, spec: { podUid: "5d8f", epoch: 1, holder: "shed" } },
   "bramble.io/v1/TelemetryExport": { metadata: fleet, spec: { url: "mqtt://192.168.1.5" } },

@@ -7,6 +7,9 @@ import type { ApiObject } from "../../meta/object-meta.ts";
 
 export const hashLabel = "controller-revision-hash";
 
+/** Set by the fleet on a DaemonSet's pod that an update has created: the version that worked on its board before. */
+export const workedWithAnnotation = "bramble.io/worked-with";
+
 export function versionOfPod({ metadata }: Pick<ApiObject, "metadata">): string {
   return metadata.labels?.[hashLabel] ?? "";
 }

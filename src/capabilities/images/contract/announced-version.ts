@@ -13,16 +13,22 @@ import { anyArchitectureAnnotation } from "./architectures.ts";
 const windows = z.array(z.string()).readonly().optional();
 const hoursSchema = z.object({ fetch: windows, switch: windows, timeZone: z.string().optional() });
 
-const nextVersionSchema = z.object({
-  /** The hash of the next pod's template. */
-  version: z.string(),
+const nextPodSchema = z.object({
   images: z.array(z.object({ image: z.string(), policy: z.string() })).readonly(),
   pullSecrets: z.array(z.string()).readonly(),
   /** Whether the next pod skips the check of its images' architecture. */
   anyArchitecture: z.boolean().optional(),
-  hours: hoursSchema.optional(),
-  /** The next pod's controller and `controller-revision-hash`, which name its ImagePins. Absent for a DaemonSet. */
+  /** The next pod's controller and `controller-revision-hash`, which name its ImagePins. Absent for a single DaemonSet. */
   successor: z.object({ controllerUID: z.string(), revision: z.string() }).optional(),
+});
+export type NextPod = z.infer<typeof nextPodSchema>;
+
+const nextVersionSchema = nextPodSchema.extend({
+  /** The hash of the next pod's template, or the version of its Project. */
+  version: z.string(),
+  hours: hoursSchema.optional(),
+  /** The further pods that the same turn of a Project starts. */
+  siblings: z.array(nextPodSchema).readonly().optional(),
 });
 export type NextVersion = z.infer<typeof nextVersionSchema>;
 

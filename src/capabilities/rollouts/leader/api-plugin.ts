@@ -6,10 +6,10 @@ import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { nextVersionAnnotation } from "#api/pod-references.ts";
 import { changedValuesAnnotation, restartingAnnotation } from "#api/rules/changed-values.ts";
+import { workedWithAnnotation } from "#api/rules/daemon-set/template-hash.ts";
 import { failureAnnotation, fateAnnotation } from "#api/rules/deployment/names.ts";
 import type { ApiPlugin } from "#apiserver/api-plugin.ts";
-import { clusterRole, readVerbs, rule } from "#apiserver/authorization/bootstrap/rules.ts";
-import { workedWithAnnotation } from "#controllers/daemon-set/board-pasts.ts";
+import { clusterRole, readVerbs, rule, writeVerbs } from "#apiserver/authorization/bootstrap/rules.ts";
 import {
   invalidBooleanWarnings,
   rollbackWarnings,
@@ -64,7 +64,12 @@ export const rolloutsApiPlugin: ApiPlugin = {
     workedWithAnnotation,
   ],
   clusterRoles: [
-    clusterRole("bramble:rollout-reader", [rule(readVerbs, "bramble.io", "rolloutpolicies rolloutstates")], ["view"]),
+    clusterRole(
+      "bramble:rollout-reader",
+      [rule(readVerbs, "bramble.io", "projects rolloutpolicies rolloutstates")],
+      ["view"],
+    ),
+    clusterRole("bramble:project-editor", [rule(writeVerbs, "bramble.io", "projects")], ["edit"]),
     // Policies belong to no namespace, so the users of a namespace need a ClusterRoleBinding to this role.
     clusterRole("bramble:rollout-policy-reader", [rule(readVerbs, "bramble.io", "rolloutpolicies")]),
   ],
