@@ -53,6 +53,7 @@ const newObjects: Readonly<Record<string, object>> = {
   Pod: { spec: { containers } },
   PodDisruptionBudget: { spec: { selector: { matchLabels: podLabels }, maxUnavailable: 1 } },
   PodTemplate: { template },
+  Project: {},
   ReplicaSet: workload,
   ReplicationController: { spec: { selector: podLabels, template } },
   Role: {},

@@ -68,6 +68,23 @@ export const podTrials: Trials = {
     expect((await shop.find("Pod", "web")).metadata.ownerReferences).toBeUndefined();
   },
 
+  async Projects({ fleet, shop, team }) {
+    const marks = { labels: { "bramble.io/compose-project": "shop" }, annotations: { "bramble.io/applied": "1" } };
+    const { selector, template } = deployment().spec;
+    await shop.create("DaemonSet", "till", { metadata: marks, spec: { selector, template } });
+    await shop.create("Secret", "files", { metadata: marks });
+    const services = ["till", "../shop/till"].map((name) => ({ kind: "DaemonSet", name, digest: "1" }));
+    await team.create("Project", "shop", { spec: { services, files: "../shop/files" } });
+    await fleet.until("the service has its pod", async () => (await shop.list("Pod")).length === 1);
+    await fleet.pass(5_000);
+    expect((await team.find("Project", "shop")).spec.current).toBeUndefined();
+    await team.patch("Project", "shop", { spec: { services: [], files: null } });
+    await fleet.pass(5_000);
+    expect((await shop.list("Pod")).map(({ metadata }) => metadata.labels["bramble.io/project"])).toEqual([undefined]);
+    expect((await shop.find("DaemonSet", "till")).metadata.ownerReferences).toBeUndefined();
+    expect(await shop.find("Secret", "files")).toBeDefined();
+  },
+
   async Autoscalers({ fleet, shop, team }) {
     await shop.create("Deployment", "web", deployment());
     const scaling = (name: string) => ({
