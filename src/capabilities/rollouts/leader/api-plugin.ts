@@ -19,12 +19,14 @@ import {
 } from "../contract/annotations.ts";
 import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
 import { unreadablePinsWarnings } from "../contract/pins/describe-pins.ts";
+import { projectResource } from "../contract/projects/project.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { pinStampAnnotation } from "../contract/values/stamped-copies.ts";
 import { stopQuestionRules } from "./busy/question-rules.ts";
 import { checkPinnedTemplates, completePins } from "./pins/admission.ts";
 import { recordTemplateAuthor } from "./record-author.ts";
+import { refuseSteeredService } from "./steered-services.ts";
 import { hasValuesOfOtherBoards } from "./values/board-access.ts";
 import { authorizeVariantWrite, validateVariantMetadata } from "./values/check-variants.ts";
 import { digestAnnotation } from "./values/restart/plan.ts";
@@ -32,7 +34,7 @@ import { addPodStamp, keepStampOnReplace, protectCopies } from "./values/stamped
 
 export const rolloutsApiPlugin: ApiPlugin = {
   kindRules: [
-    ...[daemonSetResource, deploymentResource, statefulSetResource].map((resource) => ({
+    ...[daemonSetResource, deploymentResource, statefulSetResource, projectResource].map((resource) => ({
       resource,
       warnings: invalidBooleanWarnings,
       readWarnings: (workload: ApiObject) => [
@@ -46,7 +48,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
   admission: {
     afterDefaults: [keepStampOnReplace, completePins, recordTemplateAuthor, validateVariantMetadata, addPodStamp],
     authorize: [authorizeVariantWrite, protectCopies],
-    validate: [checkPinnedTemplates],
+    validate: [refuseSteeredService, checkPinnedTemplates],
   },
   fleetReports: [
     buildsAnnotation,

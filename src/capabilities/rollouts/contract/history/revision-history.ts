@@ -43,7 +43,9 @@ export function explainHistory(facts: HistoryFacts): readonly HistoryEntry[] {
   return facts.revisions.map((each) => {
     const { revision, time, author, cause, annotations, template } = each;
     const previous = findPrevious(facts.revisions, each);
-    const pods = facts.pods?.filter((pod) => isPodActive(pod) && isPodOfRevision(pod, each));
+    // Several revisions of a Project may have the same pods, which count for the last one.
+    const isOwn = (pod: Pod) => facts.revisions.findLast((other) => isPodOfRevision(pod, other)) === each;
+    const pods = facts.pods?.filter((pod) => isPodActive(pod) && isOwn(pod));
     return {
       revision,
       time,
@@ -103,8 +105,9 @@ function findPodFailure(pods: readonly Pod[]): string | undefined {
   return pods.map((pod) => explainUnreadyPod(pod)).find((cause) => cause?.isFailure)?.words;
 }
 
-/** Whether the next revision has returned to a template that is older than this one. */
+/** Whether the next revision has returned to a template that is older than this one. A Project returns to the earlier number. */
 function isFollowedByReturn(revisions: readonly WorkloadRevision[], { revision: own }: WorkloadRevision): boolean {
+  if (own > (revisions.at(-1)?.revision ?? own)) return true;
   return revisions.some(
     ({ revision, earlierNumbers }) =>
       [revision, ...earlierNumbers].includes(own + 1) && earlierNumbers.some((number) => number < own),

@@ -13,7 +13,7 @@ import { memoize } from "#lib/memoize.ts";
 import { isNoticePod } from "../notice-pod.ts";
 
 export interface PinFacts {
-  /** The DaemonSet's revisions, the current one last. */
+  /** The revisions of the DaemonSet or Project, the current one last. */
   readonly revisions: readonly WorkloadRevision[];
   readonly pods: readonly Pod[];
   readonly pins: BoardPins;
@@ -31,11 +31,12 @@ export function versionOfRevision({ podLabels }: WorkloadRevision): string {
   return podLabels.at(-1) ?? "";
 }
 
+/** Several revisions of a Project may have one version. The current one then counts, or else the newest. */
 export function findRevisionOfVersion(
   revisions: readonly WorkloadRevision[],
   version: string | undefined,
 ): WorkloadRevision | undefined {
-  return revisions.find((revision) => versionOfRevision(revision) === version);
+  return revisions.findLast((revision) => versionOfRevision(revision) === version);
 }
 
 /** Finds a revision by its number, also by one that it had before an undo. */
@@ -47,7 +48,8 @@ export function findRevisionByNumber(
 }
 
 export function describeMissingRevision(revisions: readonly WorkloadRevision[], missing: number | string): string {
-  return `there is no revision ${missing}: available are ${revisions.map(({ revision }) => revision).join(", ") || "none"}`;
+  const numbers = revisions.map(({ revision }) => revision).sort((one, other) => one - other);
+  return `there is no revision ${missing}: available are ${numbers.join(", ") || "none"}`;
 }
 
 /** Whether the revision is the one that `bramble stop` has made, which runs on no board. */

@@ -1,7 +1,9 @@
 /** Pins in the words that commands and pages share. Pure. */
+
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { parseTime } from "#api/meta/time.ts";
 import { formatAge } from "#api/printing.ts";
+import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
 import { type BoardPin, type BoardPins, pinnedBoards } from "#api/rules/daemon-set/board-pins.ts";
 import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
@@ -40,10 +42,13 @@ export function remindOfOldPins(pins: BoardPins, nowMs: number): string | undefi
   return `pinned for more than ${reminderDays} days, and so without updates: ${formatBoardNames(boards)}. \`bramble rollout unpin\` ends a pin`;
 }
 
-export function unreadablePinsWarnings(workload: Pick<ApiObject, "metadata">): readonly string[] {
+export function unreadablePinsWarnings(
+  workload: Pick<ApiObject, "metadata"> & { readonly kind?: string },
+): readonly string[] {
   if (pinnedBoards.read(workload).state !== "unreadable") return [];
   const { name, namespace } = workload.metadata;
-  const remedy = `bramble rollout unpin daemonset/${name} -n ${namespace} --all-boards`;
+  const target = workload.kind === "Project" ? `app/${projectNameFromKey(name)}` : `daemonset/${name}`;
+  const remedy = `bramble rollout unpin ${target} -n ${namespace} --all-boards`;
   return [
     `metadata.annotations[${pinnedBoards.key}] is unreadable, so no board is pinned: pin the boards again, or remove it with \`${remedy}\``,
   ];

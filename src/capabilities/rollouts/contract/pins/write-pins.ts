@@ -1,12 +1,11 @@
-/** Reads what a pin depends on, and writes pins, for commands and pages. */
+/** Reads what a pin depends on, and writes the pins of a DaemonSet or a Project, for commands and pages. */
 import { pathOfObject } from "#api/api-path.ts";
 import { mergePatch, readObject } from "#api/requests/plain-objects.ts";
-import { readRevisions } from "#api/requests/read-revisions.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { hasStatus, httpStatus, type SendRequest } from "#api/send-request.ts";
 import { UsageError } from "#lib/errors.ts";
-import { readRolloutStatus, readSelectedPods } from "../history/read-history.ts";
+import { readRolloutStatus, readSelectedPods, readStoredRevisions } from "../history/read-history.ts";
 import type { PinFacts } from "./choose-revisions.ts";
 import { pinsPatch } from "./pins-patch.ts";
 
@@ -17,8 +16,8 @@ const attemptsMax = 10;
 
 /** Throws `UsageError` if the user may not list pods. */
 export async function readPinFacts(send: SendRequest, set: PlainObject): Promise<PinFacts> {
-  const [revisions, pods, status] = await Promise.all([
-    readRevisions(send, "daemonsets", set.metadata),
+  const [{ revisions }, pods, status] = await Promise.all([
+    readStoredRevisions(send, set),
     readSelectedPods(send, set),
     readRolloutStatus(send, set),
   ]);

@@ -1,11 +1,13 @@
-/** The admission steps for pins: they complete and validate the annotation, and check the pinned templates. */
+/** The admission steps for the pins of a DaemonSet or a Project: they complete and validate the annotation, and check the pinned templates. */
+
 import { z } from "zod";
 import { ApiError } from "#api/api-error.ts";
 import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
-import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
+import { type DaemonSet, daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
 import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { formatTime, timeValue } from "#api/meta/time.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { type BoardPin, pinnedBoards, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
 import { revisionResource, revisionsOf, type WorkloadRevision } from "#api/rules/workload-revisions.ts";
@@ -20,8 +22,10 @@ import type {
   ValidatingStep,
 } from "#apiserver/admission/admission.ts";
 import { validateInstead } from "#apiserver/admission/admit.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
 import { readCollection } from "#apiserver/storage/object-store.ts";
 import { jsonAs } from "#lib/parse-json.ts";
+import { listRevisionsOfProject } from "../../contract/history/read-history.ts";
 import {
   describeMissingRevision,
   findRevisionByNumber,
@@ -30,6 +34,10 @@ import {
   versionOfRevision,
 } from "../../contract/pins/choose-revisions.ts";
 import { formatBoardPins, pinnedBoardsMax } from "../../contract/pins/pins-patch.ts";
+import { projectOfSet } from "../../contract/projects/membership.ts";
+import type { Project } from "../../contract/projects/project.ts";
+import { listGlobalServices, projectAsSet } from "../../contract/projects/revisions.ts";
+import { isByFleet, isProjectRequest } from "../steered-services.ts";
 
 const boardsSchema = z.array(z.string().refine((name) => dnsSubdomain(name) === undefined)).min(1);
 const versionSchema = z.string().refine((text) => text !== "" && labelValue(text) === undefined);
@@ -47,17 +55,26 @@ const readText = (object: ApiObject | undefined) => object?.metadata.annotations
 /** Turns revision numbers into versions, dates new pins, and refuses invalid ones. An unchanged annotation passes. */
 export const completePins: MutatingStep = (context, request) => {
   const { resource, subresource, object, oldObject, query } = request;
-  if (resource.group !== "apps" || revisionResource(resource.plural) === undefined || subresource) return object;
+  const isWorkload = resource.group === "apps" && revisionResource(resource.plural) !== undefined;
+  if (!(isWorkload || isProjectRequest(request)) || subresource || isCopiedByFleet(request)) return object;
   const text = readText(object);
   const stored = readText(oldObject);
   if (text === stored) return object;
   // `kubectl replace` sends the manifest alone, and must not update the pinned boards.
   if (text === undefined)
     return query["fieldManager"] === "kubectl-replace" ? request.settle(withText(object, stored)) : object;
-  if (resource.plural !== "daemonsets")
+  // A service has a copy of its Project's pins, which `refuseSteeredService` guards.
+  if (projectOfSet(object) !== undefined) return object;
+  if (isWorkload && resource.plural !== "daemonsets")
     throw refuse(request, "only a DaemonSet has a pod on each board, so only its boards can be pinned");
   return resolvePins(context, request, parseWritten(request, text));
 };
+
+/** The leader moves pins between a Project and its services. They have passed admission, and keep their times. */
+function isCopiedByFleet(request: Submitted): boolean {
+  const isOfProject = request.object?.metadata.labels?.[composeProjectLabel] !== undefined || isProjectRequest(request);
+  return isOfProject && isByFleet(request);
+}
 
 function parseWritten(request: AdmissionRequest, text: string): readonly WrittenPin[] {
   const written = jsonAs(writtenSchema, text);
@@ -77,7 +94,7 @@ async function resolvePins(
   written: readonly WrittenPin[],
 ): Promise<ApiObject> {
   const { object, oldObject, warn } = request;
-  const revisions = oldObject === undefined ? [] : await readStoredRevisions(context, oldObject);
+  const revisions = oldObject === undefined ? [] : listRevisions(oldObject, await readStored(context, oldObject));
   const before = readBoardPins(oldObject ?? { metadata: {} });
   const now = formatTime(context.clock.now());
   const pins = new Map<string, BoardPin>();
@@ -85,10 +102,12 @@ async function resolvePins(
     const version = resolveVersion(request, entry, revisions);
     const given = oldObject === undefined && "version" in entry ? entry.since : undefined;
     const added = entry.boards.filter((board) => before.get(board)?.version !== version);
-    const fault = added.length === 0 ? undefined : findFault(object as DaemonSet, revisions, version);
+    const fault = added.length === 0 ? undefined : findFault(object, revisions, version);
     // A restored or exported DaemonSet comes without its revisions, and must still be created.
     if (fault !== undefined && oldObject === undefined)
-      warn(`the pin of ${added[0]} has no effect, because a new DaemonSet has no earlier revisions: unpin the board`);
+      warn(
+        `the pin of ${added[0]} has no effect, because a new ${object.kind} has no earlier revisions: unpin the board`,
+      );
     else if (fault !== undefined) throw refuse(request, fault);
     const pin = { version, since: given !== undefined && given < now ? given : now };
     for (const board of entry.boards) pins.set(board, added.includes(board) ? pin : (before.get(board) ?? pin));
@@ -106,10 +125,10 @@ function resolveVersion(request: AdmissionRequest, entry: WrittenPin, revisions:
 }
 
 /** Returns why no board can be pinned to the version. */
-function findFault(set: DaemonSet, revisions: readonly WorkloadRevision[], version: string): string | undefined {
+function findFault(object: ApiObject, revisions: readonly WorkloadRevision[], version: string): string | undefined {
   const revision = findRevisionOfVersion(revisions, version);
   if (revision === undefined)
-    return version === templateHash(set) ? undefined : describeMissingRevision(revisions, version);
+    return version === findCurrentVersion(object) ? undefined : describeMissingRevision(revisions, version);
   return isStoppedRevision(revision)
     ? `revision ${revision.revision} only stops the workload: choose one that runs`
     : undefined;
@@ -118,40 +137,70 @@ function findFault(set: DaemonSet, revisions: readonly WorkloadRevision[], versi
 /** Judges a pin to another revision like an undo to it, so that a pin passes no policy or webhook unseen. */
 export const checkPinnedTemplates: ValidatingStep = (context, request) => {
   const { resource, subresource, object, oldObject } = request;
-  const isChanged = resource.plural === "daemonsets" && !subresource && readText(object) !== readText(oldObject);
+  const isPinnable = resource.plural === "daemonsets" || isProjectRequest(request);
+  const isChanged = isPinnable && !subresource && readText(object) !== readText(oldObject) && !isCopiedByFleet(request);
   return isChanged && object !== undefined && oldObject !== undefined
-    ? checkAddedVersions(context, request, object as DaemonSet, oldObject)
+    ? checkAddedVersions(context, request, object, oldObject)
     : undefined;
 };
 
 async function checkAddedVersions(
   context: AdmissionContext,
   request: Submitted,
-  set: DaemonSet,
-  stored: ApiObject,
+  object: ApiObject,
+  oldObject: ApiObject,
 ): Promise<undefined> {
-  const before = readBoardPins(stored);
-  const added = Array.from(readBoardPins(set)).filter(([board, pin]) => before.get(board)?.version !== pin.version);
+  const before = readBoardPins(oldObject);
+  const added = Array.from(readBoardPins(object)).filter(([board, pin]) => before.get(board)?.version !== pin.version);
   const versions = new Set(added.map(([, { version }]) => version));
-  versions.delete(templateHash(set));
+  versions.delete(findCurrentVersion(object) ?? "");
   if (versions.size === 0) return;
-  for (const revision of await readStoredRevisions(context, stored)) {
-    if (!versions.has(versionOfRevision(revision))) continue;
-    const spec = { ...set.spec, template: podTemplateSpecSchema.parse(revision.template) };
-    const undone: DaemonSet = { ...withText(set, readText(stored)), spec };
-    await validateInstead(context, request, undone);
+  const stored = await readStored(context, oldObject);
+  const revisions = listRevisions(oldObject, stored);
+  for (const revision of Array.from(versions).flatMap((version) => findRevisionOfVersion(revisions, version) ?? []))
+    if (isProjectRequest(request)) await checkServices(context, request, revision, stored);
+    else await checkUndo(context, request, withText(object as DaemonSet, readText(oldObject)), revision);
+}
+
+/** Judges each service of a Project's revision as if the user had changed its DaemonSet. */
+async function checkServices(
+  context: AdmissionContext,
+  request: Submitted,
+  { revision, template }: WorkloadRevision,
+  stored: readonly ApiObject[],
+): Promise<void> {
+  const current = (request.oldObject as Project).spec.current?.template;
+  for (const { name, version } of listGlobalServices(podTemplateSpecSchema.parse(template))) {
+    if (current && listGlobalServices(current).some((each) => each.name === name && each.version === version)) continue;
+    const set = (await context.fleet.get(objectKey(daemonSetResource, { namespace: request.namespace, name })))?.object;
+    const own = set && findRevisionOfVersion(listRevisions(set, stored), version);
+    if (set === undefined || own === undefined)
+      throw refuse(request, `revision ${revision} cannot run, because its service ${name} is gone: choose another`);
+    await checkUndo(context, { ...request, resource: daemonSetResource, name, oldObject: set }, set as DaemonSet, own);
   }
 }
 
-async function readStoredRevisions(
-  { fleet }: AdmissionContext,
-  { metadata: { namespace, uid = "" } }: ApiObject,
-): Promise<readonly WorkloadRevision[]> {
+function checkUndo(context: AdmissionContext, request: Submitted, set: DaemonSet, { template }: WorkloadRevision) {
+  const undone: DaemonSet = { ...set, spec: { ...set.spec, template: podTemplateSpecSchema.parse(template) } };
+  return validateInstead(context, request, undone);
+}
+
+function findCurrentVersion(object: ApiObject): string | undefined {
+  const set = object.kind === "Project" ? projectAsSet(object as Project) : (object as DaemonSet);
+  return set && templateHash(set);
+}
+
+/** Reads the ControllerRevisions of the object's namespace. */
+async function readStored({ fleet }: AdmissionContext, { metadata }: ApiObject): Promise<readonly ApiObject[]> {
   // A voter that lags must not refuse a revision that the client has just read.
   await fleet.barrier(undefined);
-  const stored = await readCollection(fleet, controllerRevisionResource, namespace);
-  const objects = stored.map(({ object }) => object);
-  return revisionsOf("controllerrevisions", objects, uid);
+  return (await readCollection(fleet, controllerRevisionResource, metadata.namespace)).map(({ object }) => object);
+}
+
+function listRevisions(owner: ApiObject, stored: readonly ApiObject[]): readonly WorkloadRevision[] {
+  return owner.kind === "Project"
+    ? listRevisionsOfProject(owner as Project, stored)
+    : revisionsOf("controllerrevisions", stored, owner.metadata.uid ?? "");
 }
 
 function withText<T extends ApiObject>(object: T, text: string | undefined): T {

@@ -1,0 +1,43 @@
+/** Refuses to pin, pause or approve one service of a Project, whose boards follow only the Project's annotations. */
+import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
+import { pinnedBoards } from "#api/rules/daemon-set/board-pins.ts";
+import { forbidden } from "#api/validation/cause.ts";
+import type { AdmissionRequest, ValidatingStep } from "#apiserver/admission/admission.ts";
+import { approvedAnnotation, pausedAnnotation } from "../contract/annotations.ts";
+import { projectOfSet } from "../contract/projects/membership.ts";
+import { projectResource } from "../contract/projects/project.ts";
+
+/** The command for each annotation, and the one for its removal. Only pins are copied, so only their removal matters. */
+const verbs = [
+  { key: pinnedBoards.key, set: "pin", remove: "unpin" },
+  { key: pausedAnnotation, set: "pause" },
+  { key: approvedAnnotation, set: "approve" },
+];
+
+/** A new DaemonSet passes, because a restored one has the leader's copy of the pins. */
+export const refuseSteeredService: ValidatingStep = (_, request) => {
+  const { resource, subresource, namespace, name, object, oldObject } = request;
+  if (object === undefined || oldObject === undefined || subresource) return undefined;
+  const project = projectOfSet(object);
+  if (project === undefined || isByFleet(request)) return undefined;
+  for (const { key, set, remove } of verbs) {
+    const read = ({ metadata }: ApiObject) => metadata.annotations?.[key];
+    const verb = read(object) === undefined ? remove : set;
+    if (verb === undefined || read(object) === read(oldObject)) continue;
+    const application = projectNameFromKey(project);
+    const command = `bramble rollout ${verb} app/${application} -n ${namespace}`;
+    const why = `${name} is a service of the application ${application}, which rolls out as a whole: use \`${command}\``;
+    throw ApiError.invalid(resource, name, [forbidden(`metadata.annotations[${key}]`, why)]);
+  }
+  return undefined;
+};
+
+export function isProjectRequest({ resource: { group, plural } }: AdmissionRequest): boolean {
+  return group === projectResource.group && plural === projectResource.plural;
+}
+
+export function isByFleet({ identity }: AdmissionRequest): boolean {
+  return identity.user === "system:bramble-controller";
+}
