@@ -12,20 +12,16 @@ import { formerFolderOfNamespace } from "../contract/former-folders.ts";
 
 export const takeOverFormerFolder: TakeOverData = async (volume, directory, mayTake, calls, boardVolumes) => {
   const folder = findFormerFolder(volume, directory);
-  if (folder !== undefined)
-    await takeOverFolder(
-      folder,
-      directory,
-      mayTake,
-      calls,
-      boardVolumes.map(({ metadata }) => metadata.name),
-    );
+  if (folder === undefined) return;
+  if (volume.status.phase === "Released") return releaseFolder(folder, directory, calls);
+  const volumeNames = boardVolumes.map(({ metadata }) => metadata.name);
+  await takeOverFolder(folder, directory, mayTake, calls, volumeNames);
 };
 
 /** Returns the path at which 0.9.0 kept the data of the volume's claim, if `directory` lies beside it. */
-function findFormerFolder({ metadata, spec, status }: PersistentVolume, directory: string): string | undefined {
+function findFormerFolder({ metadata, spec }: PersistentVolume, directory: string): string | undefined {
   const { namespace = "", name } = spec.claimRef ?? {};
-  if (dirname(directory) !== formerFolderOfNamespace(namespace) || status.phase === "Released") return undefined;
+  if (dirname(directory) !== formerFolderOfNamespace(namespace)) return undefined;
   const labels = { [ownBoardLabel]: metadata.labels?.[boardLabel] ?? "" };
   const volume = perBoardVolumeOf({ metadata: { name, labels } });
   return volume === undefined || provisionedName.test(volume) ? undefined : join(dirname(directory), volume);
@@ -40,7 +36,7 @@ export async function takeOverFolder(
   directory: string,
   mayTake: boolean,
   calls: Pick<DiskCalls, "syncDirectory">,
-  volumeNames: readonly string[] = [],
+  volumeNames: readonly string[],
 ): Promise<void> {
   const target = await readlink(folder).catch(() => "");
   if (target === basename(directory)) return;
@@ -61,6 +57,17 @@ export async function takeOverFolder(
   await symlink(basename(directory), link);
   if (hasData) await rename(source, directory);
   await rename(link, folder);
+  await calls.syncDirectory(dirname(directory));
+}
+
+/** Removes the link to a deleted claim's directory. Through it, a later claim would take retained data whose volume is gone. */
+export async function releaseFolder(
+  folder: string,
+  directory: string,
+  calls: Pick<DiskCalls, "syncDirectory">,
+): Promise<void> {
+  if ((await readlink(folder).catch(() => "")) !== basename(directory)) return;
+  await unlink(folder);
   await calls.syncDirectory(dirname(directory));
 }
 
