@@ -9,9 +9,9 @@ import { type EncryptionKey, parseKeyring } from "#apiserver/encryption/keyring.
 import { decryptValue, keyIdOf } from "#apiserver/encryption/value-cipher.ts";
 import { boardRecordKey, recordOf } from "#apiserver/joining/board-record.ts";
 import type { SnapshotHeader } from "#apiserver/operations/snapshot-file.ts";
+import { requireReadableSnapshot } from "#apiserver/operations/snapshot-objects.ts";
 import type { RestoredFleet, RestoreOptions } from "#cli/cli-actions.ts";
 import { UsageError } from "#lib/errors.ts";
-import { formatKey, requireReadableFormat } from "#migrations/contract/format.ts";
 import { FileDisk } from "#platform/disk/file-disk.ts";
 import { readKubeconfig } from "#platform/host/clients/read-kubeconfig.ts";
 import { FleetDirectory, type FleetFiles } from "#platform/host/fleet-directory.ts";
@@ -22,7 +22,6 @@ import { bootstrapFromSnapshot } from "#replication/bootstrap-from-snapshot.ts";
 import type { VoterId } from "#replication/ports.ts";
 import { decodeSnapshot } from "#store/snapshot-codec.ts";
 import type { Mutation, StoreReader } from "#store/types.ts";
-import { overlayValue } from "#store/version.ts";
 import { findApiServersOnLan } from "../board/lan-discovery.ts";
 import { recordRestore, snapshotAmendments } from "../lists/snapshot-amendments.ts";
 import { fleetKeyKey } from "../voter/fleet-key.ts";
@@ -50,8 +49,7 @@ export async function restoreFleet(
   const directory = new FleetDirectory(dataDir);
   await directory.requireEmptyForRestore();
   const { header, state } = await readSnapshot(path);
-  const record = decodeSnapshot(state).versions.findLast(({ key }) => key === formatKey);
-  requireReadableFormat(record && overlayValue(record), title);
+  requireReadableSnapshot(decodeSnapshot(state).versions, title);
   const encryptionKeys = await readKeys(path);
   const keys = encryptionKeys === undefined ? [] : parseKeyring(encryptionKeys);
   progress(`${title} is valid: the fleet ${header.fleet} at revision ${header.revision}, saved ${header.time}`);
