@@ -72,7 +72,7 @@ it("upgrading is a right of its own, without that to load images or to set keys"
   const issued = await kubectl("create --raw /api/v1/namespaces/default/serviceaccounts/ci/token -f -", request);
   config.users[0].user = { token: JSON.parse(issued).status.token };
   writeFileSync(join(scratch, "ci.json"), JSON.stringify(config));
-  await expect(asUpgrader("upgrade status")).rejects.toThrow(/cannot list resource "upgrades"/);
+  await expect(asUpgrader("upgrade status")).rejects.toThrow(/cannot get resource "upgrades"/);
   await kubectl("create clusterrolebinding ci --clusterrole=bramble:upgrader --serviceaccount=default:ci");
   await local(`release keygen ${scratch}/next`);
   const change = `upgrade trust ${scratch}/next.pub --sign-with ${scratch}/farm.key`;

@@ -188,7 +188,7 @@ describe("bramble upgrade, from the npm package", () => {
     await installPackagedRelease(folder, "1.2.0");
     const api = accountTransport(fleet.api, { namespace: "default", name: "default" });
     const actions = { connect: async () => connectionTo(api), openRelease: openRelease.bind(undefined, uploadFile) };
-    expect((await brambleCommand("upgrade", { actions })).err).toContain("upgrades.bramble.io is forbidden");
+    expect((await brambleCommand("upgrade", { actions })).err).toContain('"fleet" is forbidden');
   });
 
   it("ends the guide's steps after a lost key, although boards still report that key", async () => {

@@ -6,7 +6,7 @@ import { resolvePolicy } from "#capabilities/rollouts/contract/gradual-policy.ts
 import { rolloutPolicyResource } from "#capabilities/rollouts/contract/rollout-policy.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "#cli/cli-actions.ts";
 import { ApiClient } from "#client/api-client.ts";
-import { isAlreadyExists } from "#client/refusal.ts";
+import { isAlreadyExists, isMissing } from "#client/refusal.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { poll, retry } from "#lib/poll.ts";
 
@@ -30,10 +30,12 @@ export class FleetSession {
     return new FleetSession(await connect(), connect, io);
   }
 
-  /** Lists the kind, so that a wrong server is not taken for a missing object. */
-  async find<T extends ApiObject>(resource: Resource<T>, name: string): Promise<T | undefined> {
-    const { items } = await this.client.list(resource);
-    return items.find(({ metadata }) => metadata.name === name);
+  /** Unlike the client's `find`, rejects if the kind is not served: a wrong server must not look like a missing object. */
+  find<T extends ApiObject>(resource: Resource<T>, name: string): Promise<T | undefined> {
+    return this.client.get(resource, { name }).catch((thrown: unknown) => {
+      if (isMissing(thrown)) return undefined;
+      throw thrown;
+    });
   }
 
   /** Deletes the old object and creates the new one. If two commands do this at once, one of them fails. */
