@@ -110,8 +110,8 @@ export interface SettingsFacts {
   readonly board?: { readonly ports: BoardPorts; readonly isVoter: boolean; readonly hasSharedBroker: boolean };
   /** Set if the data directory belongs to no fleet. `fleetIn` names the default directory if that one does. */
   readonly noFleet?: { readonly message: string; readonly fleetIn?: string };
-  /** Why the board's identity cannot be read. */
-  readonly dataFault?: string;
+  /** Why the board's identity cannot be read: because of the directory's path, or of what it holds. */
+  readonly dataFault?: { readonly cause: "path" | "content"; readonly message: string };
   /** Why the audit log cannot be written. */
   readonly auditFault?: string;
   readonly memoryBytes?: number;

@@ -55,8 +55,16 @@ function checkBootFile(path: string, file: Uint8Array, io: CliContext): void {
 function printFindings(path: string, findings: readonly SettingsFinding[], io: CliContext): void {
   for (const finding of findings)
     io.out(`${finding.severity === "warning" ? "warning: " : ""}${findingText(path, finding)}\n`);
-  const count = findings.filter(({ severity }) => severity !== "warning").length;
-  if (count > 0) throw new ExitCode(1, `${count} ${count === 1 ? "mistake" : "mistakes"} in ${path}`);
+  const failures = findings.filter(({ severity }) => severity !== "warning");
+  const outside = failures.filter(({ isOutsideFile }) => isOutsideFile === true).length;
+  const inside = failures.length - outside;
+  const counts = [
+    ...(inside === 0 ? [] : [`${inside} ${inside === 1 ? "mistake" : "mistakes"} in ${path}`]),
+    ...(outside === 0
+      ? []
+      : [`${outside} ${outside === 1 ? "problem" : "problems"} outside of the configuration file`]),
+  ];
+  if (counts.length > 0) throw new ExitCode(1, counts.join(", and "));
 }
 
 /** Returns the content if the file is readable, and has a key that only boot files have: no option of `run`. */

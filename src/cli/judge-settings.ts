@@ -49,7 +49,8 @@ function settingProblem(severity: Objection["severity"], keys: readonly SettingK
 
 function checkDataDirectory({ facts, sourceOf, nameOf }: JudgedSettings): Objection[] {
   const { board, dataFault, noFleet } = facts;
-  if (dataFault !== undefined) return settingProblem("fatal", ["dataDir"], dataFault);
+  if (dataFault !== undefined)
+    return settingProblem("fatal", dataFault.cause === "path" ? ["dataDir"] : [], dataFault.message);
   // A file may be checked before the board joins, and a board without a fleet may run static pods.
   if (noFleet !== undefined && sourceOf("dataDir") === "file")
     return noFleet.fleetIn === undefined

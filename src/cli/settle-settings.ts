@@ -8,6 +8,8 @@ import type { RunSettings } from "./run-options.ts";
 export interface SettingsFinding extends Pick<Objection, "severity" | "message"> {
   /** The line in the file; absent if the problem is not on one line. */
   readonly line?: number;
+  /** True if no setting of the file causes the problem. */
+  readonly isOutsideFile?: boolean;
 }
 
 export interface ResolvedSettings {
@@ -36,8 +38,9 @@ export async function resolveSettings(
   const names = settingNames(command, read.lines.size > 0);
   const objections = validateSettings({ settings, facts: await actions.settingsFacts(settings), ...names });
   const findings = objections.map(({ keys, ...finding }): SettingsFinding => {
-    const line = read.lines.get(keys.find((key) => names.sourceOf(key) === "file") ?? "");
-    return { ...finding, ...(line !== undefined && { line }) };
+    const key = keys.find((each) => names.sourceOf(each) === "file");
+    const line = read.lines.get(key ?? "");
+    return { ...finding, ...(line !== undefined && { line }), isOutsideFile: key === undefined };
   });
   for (const warning of read.warnings ?? []) findings.push({ ...warning, severity: "warning" });
   const mistakes = objections.filter(({ severity }) => severity === "mistake");

@@ -91,6 +91,16 @@ it.each([
   expect([check.out, run.err]).toEqual([`${path} is valid for \`bramble run\`.\n`, ""]);
 });
 
+it("does not blame the file for data of a newer format", async () => {
+  const newer = boardWith("newer", {});
+  writeFileSync(join(newer, "format.json"), JSON.stringify({ format: 99 }));
+  const { check, run } = await both("", newer);
+  expect(check).toMatchObject({ code: 1, err: "1 problem outside of the configuration file\n" });
+  expect(check.out).toMatch(new RegExp(`^${newer} has format 99`));
+  expect(run.err).toBe(`bramble: ${check.out}`);
+  expect((await both("ingressHttpPort: 443", newer)).check.err).toContain(`1 mistake in ${path}, and 1 problem`);
+});
+
 it("names a data directory without a fleet", async () => {
   expect((await both("", join(scratch, "typo"))).check.out).toMatch(/:2: .*typo belongs to no fleet/);
 });

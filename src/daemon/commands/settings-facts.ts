@@ -5,7 +5,7 @@ import { totalmem } from "node:os";
 import { dirname, join } from "node:path";
 import type { CliActions, SettingsFacts } from "#cli/cli-actions.ts";
 import { defaultDataDir } from "#cli/shared-options.ts";
-import { hasErrorCode, messageOf } from "#lib/errors.ts";
+import { hasErrorCode, messageOf, UsageError } from "#lib/errors.ts";
 import { FleetDirectory } from "#platform/host/fleet-directory.ts";
 
 export const readSettingsFacts: CliActions["settingsFacts"] = async ({ dataDir, auditLog }) => {
@@ -30,7 +30,8 @@ async function readBoardSettings(dataDir: string): Promise<SettingsFacts> {
     const { ports, voterId, sharedBroker } = identity;
     return { board: { ports, isVoter: voterId !== undefined, hasSharedBroker: sharedBroker !== undefined } };
   } catch (thrown) {
-    return hasErrorCode(thrown, "EACCES") ? {} : { dataFault: messageOf(thrown) };
+    if (hasErrorCode(thrown, "EACCES")) return {};
+    return { dataFault: { cause: thrown instanceof UsageError ? "content" : "path", message: messageOf(thrown) } };
   }
 }
 
