@@ -9,7 +9,11 @@ import { claimOfVolume } from "./pod-claims.ts";
 
 /** JSON that announces this pod's replacement. The board pulls the new images early, with the listed Secrets. */
 export const nextVersionAnnotation = "bramble.io/next-version";
-const nextPulls = defineJsonAnnotation(nextVersionAnnotation, z.object({ pullSecrets: z.array(z.string()) }));
+const pullsSchema = z.object({ pullSecrets: z.array(z.string()) });
+const nextPulls = defineJsonAnnotation(
+  nextVersionAnnotation,
+  pullsSchema.extend({ siblings: z.array(pullsSchema).optional() }),
+);
 
 export type ReferencedKind = "ConfigMap" | "Secret" | "PersistentVolumeClaim";
 
@@ -23,7 +27,8 @@ export interface Reference {
  * Includes the pull Secrets of the pod's announced next version.
  */
 export function referencesOf(pod: Pod): readonly Reference[] {
-  const next = nextPulls.read(pod).value?.pullSecrets ?? [];
+  const announced = nextPulls.read(pod).value;
+  const next = announced ? [announced, ...(announced.siblings ?? [])].flatMap(({ pullSecrets }) => pullSecrets) : [];
   const all = [
     ...specReferences(pod.spec, (volume) => claimOfVolume(pod, volume)?.name),
     ...next.map((name): Reference => ({ kind: "Secret", name })),

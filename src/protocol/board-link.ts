@@ -140,6 +140,8 @@ export const imageQuestionSchema = z.object({
   policy: z.string(),
   /** Set if the image belongs to the next version that is announced on the pod. */
   nextVersion: z.string().optional(),
+  /** Which of the announced pods has the image: its controller and revision. By default the first. */
+  rollout: z.string().optional(),
 });
 export type ImageQuestion = z.infer<typeof imageQuestionSchema>;
 

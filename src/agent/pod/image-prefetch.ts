@@ -1,7 +1,7 @@
-/** Prefetches the images of a pod that has not started, and retries after failures. */
+/** Prefetches the images of pods that have not started, and retries after failures. */
 
 import type { Pod } from "#api/kinds/pod.ts";
-import { type ImageUse, imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { type ImageUse, imageUsesOf, rolloutKeyOf } from "#api/rules/images/pod-images.ts";
 import { type BackoffLimits, backoffMs } from "#lib/backoff.ts";
 import { messageOf } from "#lib/errors.ts";
 import type { AgentContext } from "../agent-context.ts";
@@ -26,13 +26,15 @@ interface FetchProgress {
 export class ImagePrefetch {
   /** The images that the engine already has, by the names that the pod uses. */
   readonly images = new Map<string, LocalImage>();
+  /** By pod and image, because two pods may get different builds of one name. */
+  readonly #ids = new Map<string, string>();
   readonly #context: AgentContext;
   readonly #nextVersion: string | undefined;
   readonly #onChange: () => void;
   #state: FetchState = "unknown";
   #fingerprint = "";
   /** The attempt that is queued behind the current one. */
-  #due: { readonly pod: Pod; readonly mayFetch: boolean } | undefined;
+  #due: { readonly pods: readonly Pod[]; readonly mayFetch: boolean } | undefined;
   #attempt: AbortController | undefined;
   #mayFetch = true;
   #failures = 0;
@@ -50,20 +52,20 @@ export class ImagePrefetch {
   }
 
   get imageIds(): readonly string[] {
-    return Array.from(this.images.values(), ({ id }) => id);
+    return [...this.#ids.values()];
   }
 
   /** Starts the prefetch, and repeats it when image digests or Secrets change. Downloads pause unless `mayFetch`. */
-  update(pod: Pod, mayFetch: boolean): void {
-    const builds = imageUsesOf(pod).map((use) => assignedBuild(pod, use, this.#context)?.digest);
-    const fingerprint = [sliceFingerprint(pod, this.#context), ...builds].join(" ");
+  update(pods: readonly Pod[], mayFetch: boolean): void {
+    const builds = (pod: Pod) => imageUsesOf(pod).map((use) => assignedBuild(pod, use, this.#context)?.digest);
+    const fingerprint = pods.flatMap((pod) => [sliceFingerprint(pod, this.#context), ...builds(pod)]).join(" ");
     const haveHoursChanged = mayFetch !== this.#mayFetch && this.#state !== "there";
     if (!mayFetch && this.#mayFetch) this.#attempt?.abort(mustWait);
     const isInterrupted = this.#attempt?.signal.aborted === true;
     this.#mayFetch = mayFetch;
     if (fingerprint === this.#fingerprint && !haveHoursChanged && !isInterrupted) return;
     this.#fingerprint = fingerprint;
-    this.#queueAttempt(pod);
+    this.#queueAttempt(pods);
   }
 
   end(): void {
@@ -72,26 +74,26 @@ export class ImagePrefetch {
     this.#attempt?.abort(new Error("the images are no longer needed"));
   }
 
-  #queueAttempt(pod: Pod): void {
+  #queueAttempt(pods: readonly Pod[]): void {
     this.#cancelRetry();
-    this.#due = { pod, mayFetch: this.#mayFetch };
+    this.#due = { pods, mayFetch: this.#mayFetch };
     if (this.#attempt === undefined) void this.#runQueuedAttempts();
   }
 
   async #runQueuedAttempts(): Promise<void> {
     while (this.#due !== undefined) {
-      const { pod, mayFetch } = this.#due;
+      const { pods, mayFetch } = this.#due;
       this.#due = undefined;
       this.#attempt = new AbortController();
       const { signal } = this.#attempt;
       try {
-        for (const use of imageUsesOf(pod)) await this.#fetch(pod, use, mayFetch, signal);
+        for (const pod of pods) for (const use of imageUsesOf(pod)) await this.#fetch(pod, use, mayFetch, signal);
         this.#failures = 0;
         if (this.#due === undefined && !signal.aborted) this.#setState("there");
       } catch (thrown) {
         if (signal.aborted) continue;
         if (thrown === mustWait) this.#setState("waiting");
-        else this.#handleFailure(pod, thrown);
+        else this.#handleFailure(pods, thrown);
       }
     }
     this.#attempt = undefined;
@@ -117,19 +119,20 @@ export class ImagePrefetch {
     } as const;
     const local = await ensurePodImage(pod, wanted, { isRestart: false, ahead, onBytes }, this.#context, signal);
     this.images.set(image, local);
+    this.#ids.set(`${rolloutKeyOf(pod)} ${image}`, local.id);
     if (local.isPulled === true) this.#context.events.record(pod, "Normal", "Pulled", local.message);
   }
 
-  #handleFailure(pod: Pod, thrown: unknown): void {
+  #handleFailure(pods: readonly Pod[], thrown: unknown): void {
     const { clock, random, events } = this.#context;
     const isLasting = thrown instanceof StepError && (thrown.reason !== "ErrImagePull" || isFaultOfImage(thrown.cause));
     const reason = isLasting ? "FetchFailed" : "FetchDelayed";
     const message = messageOf(thrown);
-    events.record(pod, "Warning", reason, message);
+    if (pods[0] !== undefined) events.record(pods[0], "Warning", reason, message);
     // Compare reasons, not messages: the message for one cause may differ between attempts.
     if (typeof this.#state === "string" || this.#state.reason !== reason) this.#setState({ reason, message });
     if (this.#due === undefined)
-      this.#cancelRetry = clock.after(backoffMs(retry, this.#failures, random), () => this.#queueAttempt(pod));
+      this.#cancelRetry = clock.after(backoffMs(retry, this.#failures, random), () => this.#queueAttempt(pods));
     this.#failures += 1;
   }
 

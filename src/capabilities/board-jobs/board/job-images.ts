@@ -27,7 +27,7 @@ export class JobImages {
     if (version !== this.#version) this.end();
     this.#version = version;
     this.#prefetch ??= new ImagePrefetch(this.#context, undefined, this.#onChange);
-    this.#prefetch.update(model, true);
+    this.#prefetch.update([model], true);
     const { images, state } = this.#prefetch;
     const missing = imageUsesOf(model).find(({ image }) => !images.has(image));
     if (missing === undefined) return undefined;

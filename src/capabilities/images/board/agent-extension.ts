@@ -7,7 +7,7 @@ import { findBuild } from "#agent/pod/image.ts";
 import type { PodPull } from "#agent/pod/pod-hooks.ts";
 import type { EngineImage } from "#agent/ports/runtime.ts";
 import type { ImageBuild } from "#api/rules/images/image-build.ts";
-import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { imageUsesOf, rolloutKeyOf } from "#api/rules/images/pod-images.ts";
 import { type ImageAnswer, type ImageQuestion, imageAnswerSchema } from "#protocol/board-link.ts";
 import { acceptsAnyArchitecture } from "../contract/architectures.ts";
 import { restingImages } from "../contract/resting-images.ts";
@@ -80,7 +80,7 @@ async function chooseBuild(
   if (!shouldAskVoter(pod, use, slice(), { named: named && (isPulled ? "pulled" : "other"), hasBuild, isRestart }))
     return known;
   const { namespace = "", name, uid = "" } = pod.metadata;
-  const announced = ahead?.nextVersion !== undefined && { nextVersion: ahead.nextVersion };
+  const announced = ahead?.nextVersion !== undefined && { nextVersion: ahead.nextVersion, rollout: rolloutKeyOf(pod) };
   let answer: ImageAnswer | undefined;
   do {
     // If no voter answers, the board uses its slice or asks the registry itself.

@@ -43,20 +43,24 @@ export function announcedVersion({ metadata }: Pod): NextVersion | undefined {
 }
 
 /**
- * Builds a placeholder for the pod that will replace `pod`, with the future image names, pinned digests and pull
- * Secrets. It has the name and uid of `pod`.
+ * Builds a placeholder for each pod that the turn announced on `pod` will start, with the future image names, pinned
+ * digests and pull Secrets. All have the name and uid of `pod`.
  */
-export const announcedPodPlaceholder = memoize((pod: Pod): Pod | undefined => {
+export const listAnnouncedPods = memoize((pod: Pod): readonly Pod[] => {
   const next = announcedVersion(pod);
-  if (next === undefined) return undefined;
+  if (next === undefined) return [];
+  return [next, ...(next.siblings ?? [])].map((each) => buildPlaceholder(pod, each, next.version));
+});
+
+function buildPlaceholder(pod: Pod, next: NextPod, version: string): Pod {
   const { metadata } = pod;
-  const { [nextVersionAnnotation]: _, ...own } = metadata.annotations ?? {};
+  const { [nextVersionAnnotation]: _next, [anyArchitectureAnnotation]: _any, ...own } = metadata.annotations ?? {};
   const annotations = next.anyArchitecture === true ? { ...own, [anyArchitectureAnnotation]: "true" } : own;
   const containers = next.images.flatMap(
     ({ image, policy }) => containerSchema.safeParse({ name: "next", image, imagePullPolicy: policy }).data ?? [],
   );
   const { initContainers: _init, ephemeralContainers: _ephemeral, volumes: _volumes, ...spec } = pod.spec;
-  const labels = { ...metadata.labels, "controller-revision-hash": next.successor?.revision ?? next.version };
+  const labels = { ...metadata.labels, "controller-revision-hash": next.successor?.revision ?? version };
   const ownerReferences = (metadata.ownerReferences ?? []).map((owner) =>
     owner.controller === true ? { ...owner, uid: next.successor?.controllerUID ?? owner.uid } : owner,
   );
@@ -66,10 +70,9 @@ export const announcedPodPlaceholder = memoize((pod: Pod): Pod | undefined => {
     spec: { ...spec, containers, imagePullSecrets: next.pullSecrets.map((name) => ({ name })) },
     status: {},
   };
-});
+}
 
-/** Returns the pod, followed by a placeholder for its next version if one is announced. */
-export function withNextPod(pod: Pod): readonly Pod[] {
-  const next = announcedPodPlaceholder(pod);
-  return next === undefined ? [pod] : [pod, next];
+/** Returns the pod, followed by the placeholders of the pods that are announced on it. */
+export function withNextPods(pod: Pod): readonly Pod[] {
+  return [pod, ...listAnnouncedPods(pod)];
 }

@@ -7,12 +7,12 @@ import { isPodActive } from "#api/kinds/pod-state.ts";
 import { fullImageName, imageOrigins } from "#api/rules/images/image-name.ts";
 import { imagePinName, imageUsesOf, namespacePinName } from "#api/rules/images/pod-images.ts";
 import { memoize } from "#lib/memoize.ts";
-import { announcedPodPlaceholder, withNextPod } from "./announced-version.ts";
+import { listAnnouncedPods, withNextPods } from "./announced-version.ts";
 import type { ImagePin } from "./image-pin.ts";
 
 /** `<namespace>/<name>` of every pin that may concern the pod or its announced next version. */
 export const pinKeysOf = memoize((pod: Pod): readonly string[] => {
-  const names = new Set(withNextPod(pod).flatMap(pinNamesOf));
+  const names = new Set(withNextPods(pod).flatMap(pinNamesOf));
   return Array.from(names, (name) => `${pod.metadata.namespace ?? ""}/${name}`);
 });
 
@@ -48,10 +48,7 @@ export function isPinValid(pin: ImagePin, pods: readonly Pod[], nodes: Iterable<
   if (indexByHolder(pin).length > 0) return true;
   if (pods.filter(isPodActive).some((pod) => isPrefetchPin(pin) || pod.metadata.uid === spec.podUID || hasStarted(pod)))
     return true;
-  if (
-    pods.flatMap((pod) => announcedPodPlaceholder(pod) ?? []).some((next) => pinNamesOf(next).includes(metadata.name))
-  )
-    return true;
+  if (pods.flatMap(listAnnouncedPods).some((next) => pinNamesOf(next).includes(metadata.name))) return true;
   if (metadata.name !== namespacePinName(spec.image)) return false;
   const build = fullImageName(`${spec.image.replace(/@.*/, "")}@${spec.digest}`);
   return Iterator.from(nodes).some((node) => imagesOfNode(node).has(build));

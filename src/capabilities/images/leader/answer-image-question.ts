@@ -1,13 +1,13 @@
 /** Answers a board's question about which build of an image a pod runs. Boards never decide that for each other. */
 
 import type { Pod } from "#api/kinds/pod.ts";
-import { imageUsesOf } from "#api/rules/images/pod-images.ts";
+import { imageUsesOf, rolloutKeyOf } from "#api/rules/images/pod-images.ts";
 import type { Informer } from "#client/informer.ts";
 import { type Clock, endsWithin } from "#lib/clock.ts";
 import { messageOf } from "#lib/errors.ts";
 import type { Logger } from "#lib/logger.ts";
 import type { BoardLinks, ImageAnswer, ImageQuestion } from "#protocol/board-link.ts";
-import { announcedPodPlaceholder, announcedVersion } from "../contract/announced-version.ts";
+import { announcedVersion, listAnnouncedPods } from "../contract/announced-version.ts";
 import type { ImagePinner } from "./image-pinner.ts";
 
 export interface ImageAnswerOptions {
@@ -25,7 +25,7 @@ const pendingAfterMs = 8_000;
 export async function answerImageQuestion(
   { pinner, links, pods, clock, log }: ImageAnswerOptions,
   board: string,
-  { id, namespace, name, uid, image, policy, nextVersion }: ImageQuestion,
+  { id, namespace, name, uid, image, policy, nextVersion, rollout }: ImageQuestion,
   signal: AbortSignal,
 ): Promise<void> {
   let answer: ImageAnswer = { id };
@@ -34,9 +34,11 @@ export async function answerImageQuestion(
     if (pod?.metadata.uid !== uid || pod.spec.nodeName !== board) throw new Error("the pod is not on this board");
     const isAhead = nextVersion !== undefined;
     if (isAhead && announcedVersion(pod)?.version !== nextVersion) throw new Error("no rollout announces this version");
-    const user = (isAhead ? announcedPodPlaceholder(pod) : undefined) ?? pod;
-    const use = imageUsesOf(user).find((each) => each.image === image && each.policy === policy);
-    if (use === undefined) throw new Error("the pod does not name this image");
+    const user = isAhead
+      ? listAnnouncedPods(pod).find((next) => rollout === undefined || rolloutKeyOf(next) === rollout)
+      : pod;
+    const use = user && imageUsesOf(user).find((each) => each.image === image && each.policy === policy);
+    if (user === undefined || use === undefined) throw new Error("the pod does not name this image");
     const pin = pinner.ensurePin(user, use, signal, isAhead);
     if (await endsWithin(clock, pendingAfterMs, pin)) {
       const { origin, digest, size } = (await pin).spec;

@@ -13,7 +13,7 @@ import { silentLogger } from "#lib/logger.ts";
 import { seededRandom } from "#lib/random.ts";
 import { schedulerController } from "#scheduler/scheduler.ts";
 import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
-import { announcedPodPlaceholder } from "../contract/announced-version.ts";
+import { listAnnouncedPods } from "../contract/announced-version.ts";
 import { imagePinResource } from "../contract/image-pin.ts";
 import { loadedImageResource } from "../contract/loaded-image.ts";
 import { imagePinController } from "./image-pin/reconcile.ts";
@@ -112,7 +112,7 @@ it("a build that is fetched ahead holds until the next pod has started with it, 
   const use = { image: "shop:1", policy: "Always" };
   const next = JSON.stringify({ version: "", images: [use], pullSecrets: [] });
   const old = await createPod("old", "one", "Never", { nodeName: "b1" }, { [nextVersionAnnotation]: next });
-  await voters[0]?.ensurePin(announcedPodPlaceholder(old) ?? old, use, end.signal, true);
+  await voters[0]?.ensurePin(listAnnouncedPods(old)[0] ?? old, use, end.signal, true);
   registry.build = 2;
   const pins = async () => {
     server.clock.advance(30_000);

@@ -11,7 +11,7 @@ import { oldAndNewObjects } from "#client/define-controller.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { memoize } from "#lib/memoize.ts";
 import { imageQuestionSchema, type SliceObject } from "#protocol/board-link.ts";
-import { withNextPod } from "../contract/announced-version.ts";
+import { withNextPods } from "../contract/announced-version.ts";
 import { imageCostsAnnotation } from "../contract/image-costs.ts";
 import { type ImagePin, imagePinResource } from "../contract/image-pin.ts";
 import { pinKeysOf } from "../contract/image-pins.ts";
@@ -24,7 +24,7 @@ import { fetcherSlices } from "./fetcher-slices.ts";
 import { ImagePinner, type LookUpImage } from "./image-pinner.ts";
 
 const listImageNames = memoize((pod: Pod) =>
-  withNextPod(pod)
+  withNextPods(pod)
     .flatMap(imageUsesOf)
     .map(({ image }) => fullImageName(image)),
 );

@@ -60,9 +60,12 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
     },
     hasAdded: isStandIn,
     contextFor: (uid) => rollouts?.localRollback.contextFor(uid),
-    // A fallback pod (stand-in) never overlaps with its DaemonSet's other pods: each waits for the other to end.
-    mustWait: (pod, other) =>
-      (isStandIn(pod.uid) ? other.isEnding : isStandIn(other.uid)) && other.workload === pod.workload,
+    // A fallback pod (stand-in) never overlaps with its group's new pods: each waits for the other to end.
+    mustWait(pod, other) {
+      if (!(isStandIn(pod.uid) ? other.isEnding : isStandIn(other.uid))) return false;
+      const [standIn, regular] = isStandIn(pod.uid) ? [pod, other] : [other, pod];
+      return other.workload === pod.workload || rollouts?.localRollback.excludes(standIn, regular) === true;
+    },
     waitReason: (uid) => rollouts?.localRollback.prefetchProblem(uid),
     conditions: [
       {

@@ -1,12 +1,14 @@
-/** Local rollback: saves each DaemonSet's last good pod, and runs it as a fallback ("stand-in") when needed. */
+/** Local rollback: saves each group's last good pods, and runs them as fallbacks ("stand-ins") when needed. */
 
 import type { AgentContext } from "#agent/agent-context.ts";
 import { isEngineAway } from "#agent/engine/engine-away.ts";
-import type { ExtensionHost } from "#agent/extension.ts";
+import type { ExtensionHost, PodOnBoard } from "#agent/extension.ts";
 import type { Problem } from "#agent/pod/container-status.ts";
 import { type FetchState, ImagePrefetch } from "#agent/pod/image-prefetch.ts";
+import { workloadOf } from "#agent/pod/observed-pod.ts";
 import type { SliceView } from "#agent/slice/slice-view.ts";
 import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive, isPodReady } from "#api/kinds/pod-state.ts";
 import type { PodStatus } from "#api/kinds/pod-status.ts";
 import { formatTime } from "#api/meta/time.ts";
 import { imageUsesOf } from "#api/rules/images/pod-images.ts";
@@ -15,9 +17,22 @@ import { epochMs } from "#lib/dates.ts";
 import type { Fault } from "#lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
 import { sameJson } from "#lib/same-json.ts";
-import { brokeLinkCondition, readTrialSettings } from "../contract/trial.ts";
+import { brokeLinkCondition, readTrialSettings, wentBackInVainReason } from "../contract/trial.ts";
+import { chooseGoodPods } from "./choose-good-pods.ts";
 import { addStandInPod, owningDaemonSetKey, withSavedConfiguration } from "./good-pod.ts";
-import { firstStanding, isOnTrial, livePods, planLocalRollback, type SetFacts, type Verdict } from "./plan.ts";
+import {
+  isBroken,
+  isOnTrial,
+  listMissingServices,
+  listRolledBack,
+  listWaitingPods,
+  livePods,
+  type PodHistory,
+  planLocalRollback,
+  sumUpStandings,
+  type Verdict,
+} from "./plan.ts";
+import { type Group, isChanged, listGroups } from "./pod-groups.ts";
 import { PodHistories } from "./pod-histories.ts";
 import type { SavedSet, SavedSets, Sets } from "./saved-sets.ts";
 import { standInUid } from "./stand-in-uid.ts";
@@ -37,10 +52,12 @@ export class LocalRollback {
   #pods: ReadonlyMap<string | undefined, readonly Pod[]> = new Map();
   /** The image downloads of pods that wait for a fallback pod to end, by pod uid. */
   readonly #prefetches = new Map<string, ImagePrefetch>();
-  /** The start time of each timed condition, such as "disconnected" or "DaemonSet has no pod". */
+  /** The start time of each timed condition, such as "disconnected" or "the group has no pod". */
   #sinceMs: ReadonlyMap<string, number> = new Map();
   /** The uids of the pods whose rollback has been reported. */
   #reported: ReadonlySet<string> = new Set();
+  /** Whether pods wait for a sibling before they are saved. */
+  #isSavingDelayed = false;
   #wasEverLinked = false;
   #hasBegun = false;
 
@@ -60,13 +77,21 @@ export class LocalRollback {
   /** Returns the desired state with the fallback pods added, and the rolled-back pods removed. */
   withStandIns(view: SliceView): SliceView {
     this.#pods = Map.groupBy(view.pods.values(), owningDaemonSetKey);
-    let shown = view;
-    for (const { good, standing } of this.#sets.values()) {
-      const { verdict, hasStandIn, standIns } = standing;
-      if (verdict) shown = { ...shown, pods: new Map(Array.from(shown.pods).filter(([uid]) => uid !== verdict.uid)) };
-      if (hasStandIn) shown = addStandInPod(shown, good, standInUid(good.pod.metadata.uid, standIns));
-    }
+    const hidden = new Set(this.#sets.values().flatMap(({ standing }) => listRolledBack(standing.verdict)));
+    let shown =
+      hidden.size === 0 ? view : { ...view, pods: new Map(view.pods.entries().filter(([uid]) => !hidden.has(uid))) };
+    for (const { good, standing } of this.#sets.values())
+      if (standing.hasStandIn) shown = addStandInPod(shown, good, standInUid(good.pod.metadata.uid, standing.standIns));
     return shown;
+  }
+
+  /** Whether a stand-in must not run beside `pod`, which is of another revision of the stand-in's Project. */
+  excludes(standIn: PodOnBoard, { uid }: PodOnBoard): boolean {
+    return listGroups(this.#pods, this.#sets).some(
+      ({ pods, saved }) =>
+        saved.some(({ good }) => workloadOf(good.pod) === standIn.workload) &&
+        pods.some((pod) => pod.metadata.uid === uid && isChanged(pod, saved)),
+    );
   }
 
   /** Returns the agent context for a fallback pod, with its saved ConfigMaps, Secrets and images. */
@@ -92,7 +117,8 @@ export class LocalRollback {
 
   /** Runs the rollback loop again. Called when the desired state, the connection or the pods have changed. */
   wake(): void {
-    if (this.#hasBegun && this.#sets.size + this.#savedSets.stored.size > 0) this.#loop.wake();
+    if (this.#hasBegun && (this.#sets.size + this.#savedSets.stored.size > 0 || this.#isSavingDelayed))
+      this.#loop.wake();
   }
 
   podSeen(pod: Pod, status: PodStatus | undefined): void {
@@ -128,7 +154,7 @@ export class LocalRollback {
 
   async #reconcile(): Promise<Outcome> {
     const known = this.#pods;
-    const sets = this.#planDaemonSets(await this.#collectGoodPods());
+    const sets = await this.#planGroups();
     try {
       await this.#savedSets.save(sets);
     } finally {
@@ -137,67 +163,79 @@ export class LocalRollback {
       // Apply the decision even if the write fails: after a power cut the board just decides again.
       else this.#applyDecisions(sets);
     }
-    const isPending = Array.from(sets).some(([name, { standing }]) => {
-      const live = livePods(this.#podsOfDaemonSet(name), standing);
-      return (
-        standing.hasStandIn ||
-        standing.verdict !== undefined ||
-        live.length === 0 ||
-        live.some((pod) => isOnTrial(pod, standing))
-      );
+    const isPending = listGroups(this.#pods, sets).some(({ pods, saved }) => {
+      const standing = sumUpStandings(saved);
+      const live = livePods(pods, standing);
+      const isWhole = live.length > 0 && listMissingServices(live, saved).length === 0;
+      const isAtRest =
+        isWhole && !standing.hasStandIn && !standing.verdict && !live.some((pod) => isOnTrial(pod, standing));
+      return saved.length > 0 && !isAtRest;
     });
     const faults = Array.from(sets).flatMap(([name, set]) =>
       set.standing.hasStandIn ? describeStandInFault(name, set) : [],
     );
-    return { faults, againMs: isPending ? msUntilNextInterval(this.#context.clock, checkMs) : undefined };
+    const againMs = isPending || this.#isSavingDelayed ? msUntilNextInterval(this.#context.clock, checkMs) : undefined;
+    return { faults, againMs };
   }
 
-  async #collectGoodPods(): Promise<Sets> {
-    const sets = new Map(this.#sets);
-    for (const [name, pods] of this.#pods) {
-      const { standing = firstStanding, good: known } = sets.get(name ?? "") ?? {};
-      if (name === undefined || standing.hasStandIn) continue;
-      const good = livePods(pods, standing).filter(
-        (pod) => readTrialSettings(pod) !== undefined && !isOnTrial(pod, standing),
-      );
-      // If two pods are good, as during a surge, the one that is already saved stays until it ends.
-      const pod = good.find(({ metadata }) => metadata.uid === known?.pod.metadata.uid) ?? good[0];
-      const next = pod && (await this.#histories.snapshotGoodPod(pod));
-      if (next !== undefined) sets.set(name, { good: next, standing });
-    }
-    return sets;
-  }
-
-  #planDaemonSets(before: Sets): Sets {
-    const nowMs = this.#context.clock.monotonicMs();
-    const earlier = this.#sinceMs;
+  async #planGroups(): Promise<Sets> {
+    const { clock } = this.#context;
+    const nowMs = clock.monotonicMs();
     const sinceMs = new Map<string, number>();
-    this.#sinceMs = sinceMs;
     const lastedMs = (state: string, applies = true) => {
-      if (applies) sinceMs.set(state, earlier.get(state) ?? nowMs);
+      if (applies) sinceMs.set(state, this.#sinceMs.get(state) ?? nowMs);
       return nowMs - (sinceMs.get(state) ?? nowMs);
     };
     const isUp = this.#isLinked();
     this.#wasEverLinked ||= isUp;
     const link = { isUp, wasEverUp: this.#wasEverLinked, forMs: lastedMs(isUp ? "linked" : "away") };
+    const wait = (pods: readonly Pod[]) => {
+      this.#isSavingDelayed = true;
+      return lastedMs(`unsaved ${pods.map(({ metadata }) => metadata.uid).sort()}`, isUp);
+    };
+    this.#isSavingDelayed = false;
     const sets = new Map<string, SavedSet>();
-    for (const [name, { good, standing }] of before) {
-      const pods = this.#podsOfDaemonSet(name);
-      const courses = new Map(pods.map((pod) => [pod, this.#histories.podHistory(pod, standing.hasStandIn)]));
-      const { verdict } = standing;
-      const facts: SetFacts = {
-        good: good.pod,
+    for (const { key, pods, saved: before } of listGroups(this.#pods, this.#sets)) {
+      const saving = { histories: this.#histories, nowMs: epochMs(clock.now()), wait };
+      const saved = await chooseGoodPods({ key, pods, saved: before }, saving);
+      if (saved.length === 0) continue;
+      const hidden = listRolledBack(sumUpStandings(saved).verdict);
+      const histories = this.#readHistories({ key, pods, saved });
+      const planned = planLocalRollback({
+        key,
         pods,
+        saved,
         link,
-        vacantMs: lastedMs(`vacant ${name}`, pods.length === 0),
-        backMs: lastedMs(`back ${name}`, verdict !== undefined && !this.#host.isOnBoard(verdict.uid)),
-        podHistory: (pod) => courses.get(pod) ?? this.#histories.podHistory(pod, false),
+        vacantMs: lastedMs(`vacant ${key}`, pods.length === 0),
+        backMs: lastedMs(`back ${key}`, hidden.length > 0 && !hidden.some(this.#host.isOnBoard)),
+        podHistory: (pod) => histories.get(pod) ?? this.#histories.podHistory(pod, false),
         hasImages: ({ metadata }) => this.#prefetches.get(metadata.uid ?? "")?.state === "there",
-      };
-      const next = planLocalRollback(standing, facts);
-      if (next !== undefined) sets.set(name, { good, standing: next });
+      });
+      for (const set of planned) sets.set(owningDaemonSetKey(set.good.pod) ?? "", set);
     }
+    this.#sinceMs = sinceMs;
     return sets;
+  }
+
+  /** No deadline runs while stand-ins do, nor for an unchanged pod while its new siblings are not Ready. */
+  #readHistories({ pods, saved }: Group): ReadonlyMap<Pod, PodHistory> {
+    const standing = sumUpStandings(saved);
+    const read = (some: readonly Pod[], isWaiting: boolean) =>
+      some.map((pod) => [pod, this.#histories.podHistory(pod, isWaiting)] as const);
+    const changed = read(
+      pods.filter((pod) => isChanged(pod, saved)),
+      standing.hasStandIn,
+    );
+    const isStarting = changed.some(
+      ([pod, history]) => isPodActive(pod) && !isBroken(pod, standing) && !isPodReady(history),
+    );
+    return new Map([
+      ...changed,
+      ...read(
+        pods.filter((pod) => !isChanged(pod, saved)),
+        standing.hasStandIn || isStarting,
+      ),
+    ]);
   }
 
   #applyDecisions(sets: Sets): void {
@@ -211,9 +249,7 @@ export class LocalRollback {
   }
 
   #prefetchForNextPods(): void {
-    const waiting = Array.from(this.#sets).flatMap(([name, { standing }]) =>
-      standing.hasStandIn ? livePods(this.#podsOfDaemonSet(name), standing) : [],
-    );
+    const waiting = listGroups(this.#pods, this.#sets).flatMap(listWaitingPods);
     for (const [uid, images] of this.#prefetches) {
       if (waiting.some(({ metadata }) => metadata.uid === uid)) continue;
       images.end();
@@ -227,31 +263,35 @@ export class LocalRollback {
       };
       const images = this.#prefetches.get(uid) ?? new ImagePrefetch(this.#context, undefined, onChange);
       this.#prefetches.set(uid, images);
-      images.update(pod, true);
+      images.update([pod], true);
     }
   }
 
-  /** Reports each rollback once per process. The reporter retries until a voter has received it. */
+  /**
+   * Reports each rollback once per process. The reporter retries until a voter has received it. The siblings follow only
+   * when the fleet has the verdict, or the leader would just give them another try.
+   */
   #reportRollbacks(sets: readonly SavedSet[]): void {
     const { report, events, clock } = this.#context;
+    const { pods } = this.#host.board.desired.slice.value.view;
     const reported = new Set<string>();
     for (const { verdict } of sets.map(({ standing }) => standing)) {
-      if (verdict?.reason === undefined || this.#host.isOnBoard(verdict.uid)) continue;
-      const { uid, reason } = verdict;
-      const pod = this.#host.board.desired.slice.value.view.pods.get(uid);
-      const isDone = reported.has(uid) || this.#reported.has(uid);
-      reported.add(uid);
-      if (pod === undefined || isDone) continue;
-      const { namespace = "default", name } = pod.metadata;
-      const status = rolledBackPodStatus(verdict, epochMs(clock.now()));
-      report({ type: "podStatus", namespace, name, uid, status });
-      events.record(pod, "Warning", reason, `The board went back to the last good pod by itself: ${verdict.cause}`);
+      if (verdict?.reason === undefined) continue;
+      const teller = pods.get(verdict.uid);
+      for (const uid of teller !== undefined && isPodActive(teller) ? [verdict.uid] : listRolledBack(verdict)) {
+        if (this.#host.isOnBoard(uid)) continue;
+        const pod = pods.get(uid);
+        const isDone = reported.has(uid) || this.#reported.has(uid);
+        reported.add(uid);
+        if (pod === undefined || isDone) continue;
+        const { namespace = "default", name } = pod.metadata;
+        const own = pod === teller ? verdict : ({ cause: verdict.cause, reason: wentBackInVainReason } as const);
+        report({ type: "podStatus", namespace, name, uid, status: rolledBackPodStatus(own, epochMs(clock.now())) });
+        const message = `The board went back to the last good pod by itself: ${verdict.cause}`;
+        if (pod === teller) events.record(pod, "Warning", verdict.reason, message);
+      }
     }
     this.#reported = reported;
-  }
-
-  #podsOfDaemonSet(set: string): readonly Pod[] {
-    return this.#pods.get(set) ?? [];
   }
 }
 
@@ -274,7 +314,7 @@ function describeStandInFault(name: string, { good, standing }: SavedSet): Fault
   };
 }
 
-function rolledBackPodStatus({ reason, cause, brokeLink }: Verdict, nowMs: number): PodStatus {
+function rolledBackPodStatus({ reason, cause, brokeLink }: Omit<Verdict, "uid">, nowMs: number): PodStatus {
   const notReady = { status: "False", reason: "PodFailed", lastTransitionTime: formatTime(nowMs) } as const;
   const conditions = ["ContainersReady", "Ready"].map((type) => ({ type, ...notReady }));
   const broke = brokeLink ? [{ type: brokeLinkCondition, status: "True" as const }] : [];

@@ -9,9 +9,12 @@ import { nextVersionAnnotation, referencesOf } from "#api/pod-references.ts";
 import { containerOrderAnnotation } from "#api/rules/container-order.ts";
 import { selectsPod } from "#api/rules/network-policy/pod-isolation.ts";
 import { boardLabel } from "#api/volume-names.ts";
+import { objectKey } from "#client/object-cache.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { memoize } from "#lib/memoize.ts";
 import { apiObject, type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
+import { podProjectLabel, projectVersionLabel, turnOrder } from "../contract/projects/membership.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { isStandIn } from "./stand-in-uid.ts";
 
@@ -39,6 +42,8 @@ export function stripPodForSaving({ apiVersion, kind, metadata, spec }: Pod): Po
     [nextVersionAnnotation]: _next,
     [trialAnnotation]: _trial,
     [containerOrderAnnotation.key]: _order,
+    [stopRequestAnnotation]: _request,
+    [turnOrder.key]: _turn,
     ...annotations
   } = metadata.annotations ?? {};
   const { ephemeralContainers: _ephemeral, readinessGates: _gates, ...rest } = spec;
@@ -75,7 +80,8 @@ export function networkPolicyObjects(pod: Pod, { objects, view }: BoardSlice): r
 
 export const goodPodDigest = memoize(({ pod, values, policies, images }: GoodPod): string => {
   const objects = [...values, ...policies].map((object) => `${sliceKey(object)} ${object.metadata.resourceVersion}`);
-  return contentVersion([pod.metadata.uid, objects.toSorted(), images.map(({ id }) => id).toSorted()]);
+  const group = [podProjectLabel, projectVersionLabel].map((key) => pod.metadata.labels?.[key] ?? "");
+  return contentVersion([pod.metadata.uid, group, objects.toSorted(), images.map(({ id }) => id).toSorted()]);
 });
 
 const savedObjectsView = memoize(({ values, policies }: GoodPod) =>
@@ -92,7 +98,9 @@ export function addStandInPod(view: SliceView, good: GoodPod, uid: string): Slic
   return {
     ...view,
     pods: new Map([...view.pods, [uid, pod]]),
-    networkPolicies: [...view.networkPolicies, ...lacking],
+    networkPolicies: [
+      ...new Map([...lacking, ...view.networkPolicies].map((policy) => [objectKey(policy), policy])).values(),
+    ],
     namespace: (name) => view.namespace(name) ?? saved.namespace(name),
     claim: (namespace, name) => view.claim(namespace, name) ?? saved.claim(namespace, name),
     persistentVolume(name) {

@@ -4,11 +4,11 @@ import type { ExtensionHost } from "#agent/extension.ts";
 import { ImagePrefetch } from "#agent/pod/image-prefetch.ts";
 import type { SliceView } from "#agent/slice/slice-view.ts";
 import type { Pod } from "#api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
+import { isPodActive, isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
 import { findTimeZone } from "#api/rules/cron-job/time-zone.ts";
 import {
-  announcedPodPlaceholder,
   announcedVersion,
+  listAnnouncedPods,
   type NextVersion,
 } from "#capabilities/images/contract/announced-version.ts";
 import { sameJson } from "#lib/same-json.ts";
@@ -21,6 +21,8 @@ import {
   type Readiness,
   readNextVersionReadiness,
 } from "../contract/next-version.ts";
+import { turnOrder } from "../contract/projects/membership.ts";
+import { withSiblings } from "./pod-groups.ts";
 
 /** The board's clock and time zone, for evaluating rollout hours. */
 export interface LocalTime {
@@ -48,6 +50,9 @@ export class NextVersions {
   readonly #announced = new Map<string, Announced>();
   /** Pods that are already terminating. They do not restart if the rollout hours end meanwhile. */
   #ending: ReadonlySet<string> = new Set();
+  /** The turns in which pods are terminating, each named by the uids of its pods. */
+  #begun: ReadonlySet<string> = new Set();
+  /** The speakers of the turns that have arrived after the hours. */
   #overdue: ReadonlySet<string> = new Set();
   #fetched: readonly { readonly ids: readonly string[]; readonly untilMs: number }[] = [];
   #cancelTimer = () => {};
@@ -57,17 +62,32 @@ export class NextVersions {
     this.#localTime = localTime;
   }
 
-  /** Returns the desired state without the pod deletions that arrived after the rollout's time window closed. */
+  /** Returns the desired state without the deletions of turns that have arrived only in part, or after the hours. */
   withOverduePods(view: SliceView): SliceView {
     const deleted = Array.from(view.pods).filter(([, pod]) => isTerminating(pod));
-    const overdue = deleted.filter(([uid, pod]) => !this.#ending.has(uid) && this.#isOverdue(pod));
-    this.#overdue = new Set(overdue.map(([uid]) => uid));
-    this.#ending = new Set(deleted.map(([uid]) => uid).filter((uid) => !this.#overdue.has(uid)));
-    if (overdue.length === 0) return view;
-    return {
-      ...view,
-      pods: new Map([...view.pods, ...overdue.map(([uid, pod]) => [uid, withoutDeletion(pod)] as const)]),
-    };
+    const overdue = new Set<string>();
+    const begun = new Set<string>();
+    const kept = deleted.filter(([uid, pod]) => {
+      const siblings = withSiblings(pod, view.pods);
+      const listed = siblings.map((each) => turnOrder.read(each).value?.ends).find((uids) => uids?.includes(uid));
+      const turn = (listed ?? [uid]).join();
+      const ends = listed?.flatMap((each) => view.pods.get(each) ?? []) ?? [pod];
+      const speaker = (listed ? siblings : ends).find((each) => announcedVersion(each) !== undefined);
+      if (this.#begun.has(turn)) begun.add(turn);
+      if (begun.has(turn) || this.#ending.has(uid)) return false;
+      if (ends.some(isPodActive)) return true;
+      // If a pod is gone, the turn has begun before the start of this process.
+      const isOverdue =
+        speaker !== undefined && ends.length === (listed ?? ends).length && this.#isOverdue(ends, speaker);
+      if (isOverdue) overdue.add(speaker.metadata.uid ?? "");
+      else begun.add(turn);
+      return isOverdue;
+    });
+    const shown = new Map([...view.pods, ...kept.map(([uid, pod]) => [uid, withoutDeletion(pod)] as const)]);
+    this.#overdue = overdue;
+    this.#begun = begun;
+    this.#ending = new Set(deleted.filter(([uid, pod]) => shown.get(uid) === pod).map(([uid]) => uid));
+    return kept.length === 0 ? view : { ...view, pods: shown };
   }
 
   /** Updates the prefetches. Called when the desired state has changed and the container engine responds. */
@@ -80,9 +100,8 @@ export class NextVersions {
     let againMs = Number.POSITIVE_INFINITY;
     for (const [uid, pod] of pods) {
       const next = announcedVersion(pod);
-      const nextPod = announcedPodPlaceholder(pod);
-      if (next === undefined || nextPod === undefined || isTerminating(pod) || isPodFinished(pod)) continue;
-      againMs = Math.min(againMs, this.#updateAnnouncement(uid, next, nextPod));
+      if (next === undefined || isTerminating(pod) || isPodFinished(pod)) continue;
+      againMs = Math.min(againMs, this.#updateAnnouncement(uid, next, listAnnouncedPods(pod)));
     }
     this.#cancelTimer();
     if (Number.isFinite(againMs))
@@ -109,7 +128,7 @@ export class NextVersions {
   }
 
   /** Updates the prefetch and readiness for an announced version. Returns the time until the next check. */
-  #updateAnnouncement(uid: string, next: NextVersion, nextPod: Pod): number {
+  #updateAnnouncement(uid: string, next: NextVersion, nextPods: readonly Pod[]): number {
     const onChange = () => this.#host.wake(uid);
     const announced = this.#announced.getOrInsertComputed(uid, () => ({
       next,
@@ -119,7 +138,7 @@ export class NextVersions {
     const { againMs, ...waits } = this.#checkRolloutHours(next.hours);
     const isNews = !sameJson(waits, announced.waits);
     announced.waits = waits;
-    announced.images.update(nextPod, waits.fetch === undefined);
+    announced.images.update(nextPods, waits.fetch === undefined);
     if (isNews) onChange();
     return againMs;
   }
@@ -157,13 +176,13 @@ export class NextVersions {
     return waits.fetch ?? (state === "waiting" ? undefined : state);
   }
 
-  #isOverdue(pod: Pod): boolean {
-    const next = announcedVersion(pod);
-    if (next?.hours === undefined || isPodFinished(pod)) return false;
+  #isOverdue(ends: readonly Pod[], speaker: Pod): boolean {
+    const next = announcedVersion(speaker);
+    if (next?.hours === undefined) return false;
     // If the clock is unreliable, the rollout did not delete this pod, and waiting for the time window might never end.
-    if (readNextVersionReadiness(pod, next.version)?.reason === "ClockNotTrusted") return false;
+    if (readNextVersionReadiness(speaker, next.version)?.reason === "ClockNotTrusted") return false;
     const time = this.#localTimeFor(next.hours);
-    return typeof time !== "string" && isDeletionTooLate(pod, time);
+    return typeof time !== "string" && ends.some((pod) => !isPodFinished(pod) && isDeletionTooLate(pod, time, speaker));
   }
 
   #dropAnnouncement(uid: string): void {

@@ -1,8 +1,9 @@
-/** Decides when a board falls back to the last good pod of a DaemonSet by itself, and when that fallback ends. Pure. */
+/** Decides when a board falls back to the last good pods of a group by itself, and when that fallback ends. Pure. */
 
 import { z } from "zod";
 import type { Container } from "#api/kinds/container.ts";
 import type { Pod } from "#api/kinds/pod.ts";
+import { boardRestartsOf } from "#api/kinds/pod-disruption.ts";
 import { containersOf, isPodActive } from "#api/kinds/pod-state.ts";
 import type { PodStatus } from "#api/kinds/pod-status.ts";
 import { isConditionTrue } from "#api/meta/condition.ts";
@@ -10,6 +11,9 @@ import { controllerOf } from "#api/meta/owner.ts";
 import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
 import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
 import { linkReturnedWords } from "#previous-release/contract/broken-link.ts";
+import { projectVersionOf, serviceOfPod } from "../contract/projects/board-copies.ts";
+import { withOwnCrashes } from "../contract/projects/copy-status.ts";
+import { turnOrder } from "../contract/projects/membership.ts";
 import {
   crashesMax,
   findCrashedContainer,
@@ -17,6 +21,8 @@ import {
   wentBackInVainReason,
   wentBackReason,
 } from "../contract/trial.ts";
+import { findSaved, type Group, isChanged, isSameVersion, listAbsentServices, projectOfPod } from "./pod-groups.ts";
+import type { SavedSet } from "./saved-sets.ts";
 
 /** How long the link must be down before a rollback. A change of leader or a voter's restart takes less time. */
 export const linkAwayMs = 45_000;
@@ -30,12 +36,14 @@ const linkBackMs = 60_000;
 export const linkAwayAgainMs = linkAwayMs + linkBackMs;
 /** A suspect that has run for this long with a link is cleared. */
 export const clearedMs = 300_000;
-/** If a connected board has no pod of a DaemonSet for this long, the DaemonSet no longer targets the board. */
+/** If a connected board has no pod of a group for this long, the group no longer targets the board. */
 export const unwantedMs = 120_000;
 
 const verdictSchema = z.object({
   /** The uid of the new pod that was rolled back. */
   uid: z.string(),
+  /** The uids of the other new pods, which end with it. */
+  siblings: z.array(z.string()).optional(),
   /** Why the board stopped the pod. */
   cause: z.string(),
   /** The pod's `status.reason`. Absent until it is known whether stopping the pod has restored the connection. */
@@ -44,9 +52,12 @@ const verdictSchema = z.object({
 });
 export type Verdict = z.infer<typeof verdictSchema>;
 
-/** The board's rollback state for one DaemonSet. The board saves it to disk before acting on it. */
+/**
+ * The board's rollback state for one DaemonSet, which it saves before acting on it. Apart from the stand-in, all
+ * DaemonSets of a group have the same.
+ */
 export const standingSchema = z.object({
-  /** Whether a replacement pod is expected: the DaemonSet's last pod here was still being tested, or was outdated. */
+  /** Whether a replacement pod is expected: the group's last pods here were still being tested, or were outdated. */
   expectsSuccessor: z.boolean(),
   hasStandIn: z.boolean(),
   /** The number of fallback pods started so far. It gives each of them a different uid. */
@@ -54,20 +65,19 @@ export const standingSchema = z.object({
   verdict: verdictSchema.optional(),
   /** The version whose end has once brought the link back. It stays on trial here, even if it passes its rollout. */
   suspect: z.string().optional(),
+  /** The services that did not work, or had no pod, beside the good pods. They say nothing against a new version. */
+  broken: z.array(z.string()).optional(),
 });
 export type Standing = z.infer<typeof standingSchema>;
 
 export const firstStanding: Standing = { expectsSuccessor: false, hasStandIn: false, standIns: 0 };
 
-/** The input for one DaemonSet's rollback decision. No duration reaches back before the start of this process. */
-export interface SetFacts {
-  readonly good: Pod;
-  /** The DaemonSet's pods that are assigned to this board. */
-  readonly pods: readonly Pod[];
+/** The input for one group's rollback decision. No duration reaches back before the start of this process. */
+export interface GroupFacts extends Group {
   readonly link: { readonly isUp: boolean; readonly wasEverUp: boolean; readonly forMs: number };
-  /** How long the DaemonSet has had no pod on this board. */
+  /** How long the group has had no pod on this board. */
   readonly vacantMs: number;
-  /** Time since the rolled-back pod was completely removed. */
+  /** Time since the rolled-back pods were completely removed. */
   readonly backMs: number;
   readonly podHistory: (pod: Pod) => PodHistory;
   readonly hasImages: (pod: Pod) => boolean;
@@ -78,66 +88,183 @@ export interface PodHistory {
   readonly status: PodStatus;
   /** Time since the pod's first container was seen; undefined before that. */
   readonly begunMs: number | undefined;
-  /** Time since the pod was last Ready or waiting for an image. */
+  /** Time since the pod was last Ready, or waiting for an image or a sibling. */
   readonly unreadyMs: number;
+  /** Time since the pod last waited for a sibling; infinite if it never has. */
+  readonly freeMs: number;
 }
 
-/** Returns the next rollback state; undefined if the board should drop the DaemonSet's state and saved pod. */
-export function planLocalRollback(before: Standing, facts: SetFacts): Standing | undefined {
-  const { good, pods, link } = facts;
+/** Returns the group's good pods with their next rollback state; none if the board should drop them. */
+export function planLocalRollback(facts: GroupFacts): readonly SavedSet[] {
+  const standing = planStanding(sumUpStandings(facts.saved), facts);
+  if (standing === undefined) return [];
+  const live = livePods(facts.pods, standing);
+  return facts.saved.map(({ good, standing: before }) => {
+    const own = live.filter((pod) => serviceOfPod(pod) === serviceOfPod(good.pod));
+    // With a link, a service that has no pod is about to get one, or to end for good.
+    const isDue = !own.some((pod) => isSameVersion(pod, good.pod)) && (!facts.link.isUp || own.length > 0);
+    const hasStandIn = standing.hasStandIn && (before.hasStandIn || isDue);
+    const standIns = before.standIns + Number(hasStandIn && !before.hasStandIn);
+    return { good, standing: { ...standing, hasStandIn, standIns } };
+  });
+}
+
+/** Returns the state of a group. Those of its DaemonSets differ if a Project has just adopted them. */
+export function sumUpStandings(saved: readonly SavedSet[]): Standing {
+  const all = saved.map(({ standing }) => standing);
+  return {
+    expectsSuccessor: all.some(({ expectsSuccessor }) => expectsSuccessor),
+    hasStandIn: all.some(({ hasStandIn }) => hasStandIn),
+    standIns: 0,
+    verdict: all.find(({ verdict }) => verdict)?.verdict,
+    suspect: all.find(({ suspect }) => suspect)?.suspect,
+    broken: all.find(({ broken }) => broken)?.broken,
+  };
+}
+
+function planStanding(before: Standing, facts: GroupFacts): Standing | undefined {
+  const { saved, pods, link } = facts;
   const live = livePods(pods, before);
   if (link.isUp && pods.length === 0 && Math.min(link.forMs, facts.vacantMs) >= unwantedMs) return undefined;
-  if (live.some((pod) => controllerOf(pod)?.uid !== controllerOf(good)?.uid)) return undefined;
+  const hasOtherOwner = (pod: Pod) =>
+    controllerOf(findSaved(saved, serviceOfPod(pod))?.good.pod ?? pod)?.uid !== controllerOf(pod)?.uid;
+  if (live.some(hasOtherOwner)) return undefined;
   if (!before.hasStandIn && live.length > 0 && live.every((pod) => readTrialSettings(pod) === undefined))
     return undefined;
+  const isHalf = listMissingServices(live, saved).length > 0;
   const expectsSuccessor =
-    pods.length === 0
-      ? before.expectsSuccessor
-      : pods.some((pod) => isOnTrial(pod, before) || announcedVersion(pod) !== undefined);
+    pods.some((pod) => isOnTrial(pod, before) || isTurnNear(pod)) ||
+    (before.expectsSuccessor && (pods.length === 0 || isHalf)) ||
+    (isHalf && live.some((pod) => isChanged(pod, saved)));
   const standing = { ...before, expectsSuccessor, ...updateJudgement(before, facts) };
-  // End the fallback only while connected, so that a later loss of the connection can be traced to the new pod.
-  if (standing.hasStandIn) return { ...standing, hasStandIn: !(link.isUp && live.some(facts.hasImages)) };
+  const isWhole = live.length > 0 && !isHalf;
+  if (standing.hasStandIn) {
+    const fetching = listWaitingPods(facts).filter((pod) => !facts.hasImages(pod) && !isBroken(pod, standing));
+    // End the fallback only while connected, so that a later loss of the connection can be traced to the new pods.
+    const isOver = link.isUp && isWhole && fetching.length === 0 && standing.verdict === undefined;
+    return { ...standing, hasStandIn: !isOver };
+  }
   if (link.isUp) return standing;
-  const onTrial = live.find((pod) => isOnTrial(pod, standing) && pod.metadata.uid !== good.metadata.uid);
-  const verdict = standing.verdict ?? (onTrial && findRollbackCause(onTrial, standing, facts));
-  const isVacant = livePods(pods, { verdict }).length === 0;
-  const needsStandIn = isVacant && (verdict !== undefined || (expectsSuccessor && link.forMs >= gapAwayMs));
-  return { ...standing, verdict, hasStandIn: needsStandIn, standIns: standing.standIns + Number(needsStandIn) };
+  const isTorn = !isWhole && expectsSuccessor && link.forMs >= gapAwayMs;
+  const verdict = standing.verdict ?? judgeNewPods(live, standing, isTorn, facts);
+  const isVacant = !livePods(pods, { verdict }).some((pod) => isChanged(pod, saved));
+  return { ...standing, verdict, hasStandIn: isVacant && (verdict !== undefined || isTorn) };
 }
 
-/** Returns the active pods, except the one that was rolled back. */
+/** Returns the active pods, except those that were rolled back. */
 export function livePods(pods: readonly Pod[], { verdict }: Pick<Standing, "verdict">): readonly Pod[] {
-  return pods.filter((pod) => isPodActive(pod) && pod.metadata.uid !== verdict?.uid);
+  return pods.filter((pod) => isPodActive(pod) && !listRolledBack(verdict).includes(pod.metadata.uid ?? ""));
+}
+
+export function listRolledBack(verdict: Verdict | undefined): readonly string[] {
+  return verdict === undefined ? [] : [verdict.uid, ...(verdict.siblings ?? [])];
+}
+
+/** Lists the pods that start when the stand-ins have ended. */
+export function listWaitingPods({ pods, saved }: Group): readonly Pod[] {
+  const standing = sumUpStandings(saved);
+  const waits = (pod: Pod) => isChanged(pod, saved) || findSaved(saved, serviceOfPod(pod))?.standing.hasStandIn;
+  return standing.hasStandIn ? livePods(pods, standing).filter(waits) : [];
+}
+
+/** A service that had no pod beside the good ones either, as for want of its device, is not missed. */
+export function listMissingServices(live: readonly Pod[], saved: readonly SavedSet[]): readonly string[] {
+  const { broken = [] } = sumUpStandings(saved);
+  return listAbsentServices(live).filter((name) => !broken.includes(name) || findSaved(saved, name) !== undefined);
 }
 
 export function isOnTrial(pod: Pod, standing: Standing): boolean {
   return readTrialSettings(pod)?.deadlineSeconds !== undefined || isSuspect(pod, standing);
 }
 
-function isSuspect(pod: Pod, { suspect }: Standing): boolean {
-  return suspect !== undefined && versionOfPod(pod) === suspect;
+export function isTurnNear(pod: Pod): boolean {
+  return announcedVersion(pod) !== undefined || turnOrder.read(pod).value !== undefined;
 }
 
-function findRollbackCause(pod: Pod, standing: Standing, { link, podHistory }: SetFacts): Verdict | undefined {
-  const { uid = "" } = pod.metadata;
-  const { status, begunMs, unreadyMs } = podHistory(pod);
-  const crashed = isConditionTrue(status.conditions, "ContainersReady") ? undefined : findCrashedContainer({ status });
-  if (crashed !== undefined) {
-    const cause = `container ${crashed.name} crashed ${crashesMax} times, last with exit code ${crashed.exitCode}`;
-    return { uid, cause, reason: wentBackReason };
+export function isBroken(pod: Pod, { broken = [] }: Standing): boolean {
+  return broken.includes(serviceOfPod(pod));
+}
+
+function isSuspect(pod: Pod, { suspect }: Standing): boolean {
+  return suspect !== undefined && versionOfGroup(pod) === suspect;
+}
+
+function versionOfGroup(pod: Pod): string {
+  return projectVersionOf(pod) ?? versionOfPod(pod);
+}
+
+function judgeNewPods(
+  live: readonly Pod[],
+  standing: Standing,
+  isTorn: boolean,
+  facts: GroupFacts,
+): Verdict | undefined {
+  const changed = live.filter((pod) => isChanged(pod, facts.saved));
+  // The leader leaves a broken service out, so another one must tell of the verdict.
+  const [first] = changed.toSorted((one, other) => Number(isBroken(one, standing)) - Number(isBroken(other, standing)));
+  const cause = "the board lost its link before all new pods had arrived";
+  const found: Finding | undefined = isTorn
+    ? first && { pod: first, cause, reason: wentBackInVainReason }
+    : findRollbackCause(live, standing, facts);
+  if (found === undefined) return undefined;
+  // An unchanged pod keeps running, unless there is no other to tell of the verdict.
+  const { pod, ...verdict } = found;
+  const teller = changed.includes(pod) ? pod : (first ?? pod);
+  const others = changed.filter((each) => each !== teller).map(({ metadata }) => metadata.uid ?? "");
+  return { ...verdict, uid: teller.metadata.uid ?? "", ...(others.length > 0 && { siblings: others }) };
+}
+
+type Finding = Pick<Verdict, "cause" | "reason"> & { readonly pod: Pod };
+
+function findRollbackCause(live: readonly Pod[], standing: Standing, facts: GroupFacts): Finding | undefined {
+  const { saved, link, podHistory } = facts;
+  const onTrial = live.find((pod) => isOnTrial(pod, standing));
+  const removed = saved.filter(({ good }) => !live.some((pod) => serviceOfPod(pod) === serviceOfPod(good.pod)));
+  const isNew = (pod: Pod) => isChanged(pod, saved);
+  if (onTrial === undefined || (removed.length === 0 && !live.some(isNew))) return undefined;
+  if (listMissingServices(live, saved).length > 0) return undefined;
+  // During a surge, a DaemonSet's old pod runs beside the new one.
+  const tried = live.filter((pod) => (projectOfPod(pod) ? !isBroken(pod, standing) : isOnTrial(pod, standing)));
+  const changed = tried.filter(isNew);
+  const { deadlineSeconds } = readTrialSettings(onTrial) ?? {};
+  const observe = (pod: Pod) => ({ ...pod, status: podHistory(pod).status });
+  const boots = Math.max(0, ...changed.map(observe).map(boardRestartsOf));
+  for (const pod of [...changed, ...tried.filter((each) => !isNew(each))]) {
+    const status = isNew(pod) ? observe(pod).status : withOwnCrashes(observe(pod), boots, changed.map(observe));
+    const failure = findFailure({ ...podHistory(pod), status }, deadlineSeconds);
+    if (failure === undefined) continue;
+    const place = projectOfPod(pod) === undefined ? "" : `in the service ${serviceOfPod(pod)}, `;
+    return { pod, cause: `${place}${failure}`, reason: wentBackReason };
   }
-  const { deadlineSeconds = Number.POSITIVE_INFINITY } = readTrialSettings(pod) ?? {};
-  if (unreadyMs > 0 && unreadyMs >= deadlineSeconds * 1_000)
-    return { uid, cause: `the pod was not Ready within ${deadlineSeconds} s`, reason: wentBackReason };
-  // Old code may not fit the data that the new code has written, so an outage alone must not bring it back.
-  if (begunMs !== undefined && !mayAffectNetwork(pod)) return undefined;
   const firstWaitMs = link.wasEverUp ? linkAwayMs : linkAwayAfterStartMs;
-  const waitMs = isSuspect(pod, standing) ? linkAwayAgainMs : firstWaitMs;
+  const waitMs = isSuspect(onTrial, standing) ? linkAwayAgainMs : firstWaitMs;
+  if (link.forMs < waitMs) return undefined;
+  const unstarted = changed.find((pod) => podHistory(pod).begunMs === undefined && podHistory(pod).freeMs >= waitMs);
+  if (unstarted !== undefined)
+    return {
+      pod: unstarted,
+      cause: "the board lost its link before the pod could start",
+      reason: wentBackInVainReason,
+    };
+  // Old code may not fit the data that the new code has written, so an outage alone must not bring it back.
+  const mighty = live.filter((pod) => isNew(pod) && mayAffectNetwork(pod));
   // A pod may provide the link itself, so the timeout counts from the pod's start at the earliest.
-  if (Math.min(link.forMs, begunMs ?? link.forMs) < waitMs) return undefined;
-  if (begunMs === undefined)
-    return { uid, cause: "the board lost its link before the pod could start", reason: wentBackInVainReason };
-  return { uid, cause: "the board lost its link after the pod began" };
+  const hasHadTime = mighty.every((pod) => (podHistory(pod).begunMs ?? 0) >= waitMs);
+  const [pod] = mighty;
+  if (pod !== undefined) return hasHadTime ? { pod, cause: "the board lost its link after the pod began" } : undefined;
+  const gone = removed.find(({ good }) => mayAffectNetwork(good.pod));
+  return gone && { pod: onTrial, cause: `the board lost its link after ${serviceOfPod(gone.good.pod)} had ended` };
+}
+
+function findFailure(
+  { status, unreadyMs }: PodHistory,
+  deadlineSeconds = Number.POSITIVE_INFINITY,
+): string | undefined {
+  const crashed = isConditionTrue(status.conditions, "ContainersReady") ? undefined : findCrashedContainer({ status });
+  if (crashed !== undefined)
+    return `container ${crashed.name} crashed ${crashesMax} times, last with exit code ${crashed.exitCode}`;
+  const isLate = unreadyMs > 0 && unreadyMs >= deadlineSeconds * 1_000;
+  return isLate ? `the pod was not Ready within ${deadlineSeconds} s` : undefined;
 }
 
 function mayAffectNetwork(pod: Pod): boolean {
@@ -147,7 +274,7 @@ function mayAffectNetwork(pod: Pod): boolean {
 }
 
 /** One outage that ends with a pod may be chance. It only makes the version a suspect, which gets a second try. */
-function updateJudgement(standing: Standing, facts: SetFacts): Pick<Standing, "verdict" | "suspect"> {
+function updateJudgement(standing: Standing, facts: GroupFacts): Pick<Standing, "verdict" | "suspect"> {
   const { verdict, suspect } = standing;
   const { pods, link, podHistory } = facts;
   if (verdict === undefined) {
@@ -159,14 +286,14 @@ function updateJudgement(standing: Standing, facts: SetFacts): Pick<Standing, "v
   if (verdict.reason !== undefined || !link.isUp || stopped === undefined || isSuspect(stopped, standing))
     return { verdict: updateRollback(verdict, facts) };
   const cause = `${verdict.cause}, which may be chance, so the version gets a second try`;
-  return { verdict: { ...verdict, cause, reason: wentBackInVainReason }, suspect: versionOfPod(stopped) };
+  return { verdict: { ...verdict, cause, reason: wentBackInVainReason }, suspect: versionOfGroup(stopped) };
 }
 
 /** Sets the rollback's reason once it is known. Returns undefined after the fleet has learned of the rollback. */
-function updateRollback(verdict: Verdict, { pods, link, backMs }: SetFacts): Verdict | undefined {
-  const { uid, cause, reason } = verdict;
-  if (reason !== undefined)
-    return !link.isUp || pods.some((pod) => pod.metadata.uid === uid && isPodActive(pod)) ? verdict : undefined;
+function updateRollback(verdict: Verdict, { pods, link, backMs }: GroupFacts): Verdict | undefined {
+  const { cause, reason } = verdict;
+  const isUntold = (pod: Pod) => isPodActive(pod) && listRolledBack(verdict).includes(pod.metadata.uid ?? "");
+  if (reason !== undefined) return !link.isUp || pods.some(isUntold) ? verdict : undefined;
   if (link.isUp)
     return {
       ...verdict,

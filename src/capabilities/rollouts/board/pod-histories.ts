@@ -6,6 +6,7 @@ import { label, observePod } from "#agent/pod/observed-pod.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { PodStatus } from "#api/kinds/pod-status.ts";
 import { isConditionTrue } from "#api/meta/condition.ts";
+import { dependencyWaitReason } from "#api/rules/pod-health.ts";
 import type { SliceObject } from "#protocol/board-link.ts";
 import { podStampAnnotation } from "../contract/values/stamped-copies.ts";
 import { type GoodPod, networkPolicyObjects, objectsReferencedByPod, stripPodForSaving } from "./good-pod.ts";
@@ -16,7 +17,9 @@ const waitsForImage: ReadonlySet<string | undefined> = new Set(["ErrImagePull", 
 interface TrackedPod {
   status: PodStatus;
   begunAtMs?: number;
-  /** When the pod became unready. Undefined while the pod is Ready or waits for an image. */
+  /** When the pod was last seen to wait for a sibling. */
+  heldAtMs?: number;
+  /** When the pod became unready. Undefined while the pod is Ready, or waits for an image or a sibling. */
   unreadyAtMs?: number | undefined;
   /** The pod's containers and configuration when it last became Ready. Later configuration changes are untested. */
   proof?: Proof;
@@ -68,15 +71,21 @@ export class PodHistories {
 
   /** Returns the pod's status and timers. Call it regularly, to notice downloads. `isWaiting`: it may not start yet. */
   podHistory(pod: Pod, isWaiting: boolean): PodHistory {
-    const tracked = this.#trackedPods.get(pod.metadata.uid ?? "") ?? { status: {} };
+    const tracked: TrackedPod = this.#trackedPods.get(pod.metadata.uid ?? "") ?? { status: {} };
     const { status, begunAtMs } = tracked;
     const nowMs = this.#context.clock.monotonicMs();
+    const waitsForSibling = allContainerStatuses(status).some(
+      ({ state }) => state.waiting?.reason === dependencyWaitReason,
+    );
+    if (waitsForSibling) tracked.heldAtMs = nowMs;
     const isFetching =
       this.#context.hooks.some((hooks) => hooks.isDownloading?.(pod)) ||
       allContainerStatuses(status).some(({ state }) => waitsForImage.has(state.waiting?.reason));
-    tracked.unreadyAtMs = isReady(status) || isFetching || isWaiting ? undefined : (tracked.unreadyAtMs ?? nowMs);
+    tracked.unreadyAtMs =
+      isReady(status) || isFetching || isWaiting || waitsForSibling ? undefined : (tracked.unreadyAtMs ?? nowMs);
     const begunMs = begunAtMs === undefined ? undefined : nowMs - begunAtMs;
-    return { status, begunMs, unreadyMs: nowMs - (tracked.unreadyAtMs ?? nowMs) };
+    const freeMs = nowMs - (tracked.heldAtMs ?? Number.NEGATIVE_INFINITY);
+    return { status, begunMs, freeMs, unreadyMs: nowMs - (tracked.unreadyAtMs ?? nowMs) };
   }
 
   /** Returns the pod with its values, policies and images for saving; undefined if it has never been Ready. */
@@ -93,6 +102,16 @@ export class PodHistories {
     const policies = networkPolicyObjects(pod, this.#slice());
     proof.images ??= await this.#readPodImages(uid);
     return { pod: stripPodForSaving(pod), values: proof.values, policies, images: proof.images };
+  }
+
+  /** Returns a pod that has never been Ready as it is now, because it belongs to the good pods of its siblings. */
+  async snapshotUnprovedPod(pod: Pod): Promise<GoodPod> {
+    return {
+      pod: stripPodForSaving(pod),
+      values: objectsReferencedByPod(pod, this.#slice()),
+      policies: networkPolicyObjects(pod, this.#slice()),
+      images: await this.#readPodImages(pod.metadata.uid ?? ""),
+    };
   }
 
   async #readPodImages(uid: string): Promise<GoodPod["images"]> {

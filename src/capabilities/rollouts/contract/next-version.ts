@@ -67,11 +67,11 @@ export function checkTimeWindow(
 
 /**
  * Whether the board keeps a deleted pod running: the pod was deleted for a rollout within the hours, but the board saw
- * the deletion only after they ended. Pods that a user deletes outside the hours end at once.
+ * the deletion only after they ended. Pods that a user deletes outside the hours end at once. `speaker` has the announcement.
  */
-export function isDeletionTooLate(pod: Pod, time: BoardTime): boolean {
+export function isDeletionTooLate(pod: Pod, time: BoardTime, speaker: Pod): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
-  const hours = announcedVersion(pod)?.hours;
+  const hours = announcedVersion(speaker)?.hours;
   if (deletionTimestamp === undefined || checkTimeWindow("switch", hours, time) === undefined) return false;
   const deletedMs = Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000;
   return isWithinHours(hours?.switch, time.zone, deletedMs);

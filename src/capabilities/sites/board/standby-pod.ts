@@ -41,7 +41,7 @@ export class StandbyPod {
   fetchImages(pod: Pod): void {
     const { savedImage: _, ...context } = this.context;
     this.#prefetch ??= new ImagePrefetch(context, undefined, this.#onChange);
-    this.#prefetch.update(pod, true);
+    this.#prefetch.update([pod], true);
   }
 
   /** Forgets the images if somebody has removed one from the engine, so that they are fetched again. */

@@ -11,6 +11,8 @@ import { hasErrorCode } from "#lib/errors.ts";
 import { lifetimes } from "#lib/lifetimes.ts";
 import { readStopQuestion, type StopQuestion } from "../../contract/busy/stop-question.ts";
 import { isRefusal, type StopAnswer } from "../../contract/busy/stop-request.ts";
+import { serviceOfPod } from "../../contract/projects/board-copies.ts";
+import { projectOfPod } from "../pod-groups.ts";
 
 export const askEveryMs = 5_000;
 const answerMsMax = 10_000;
@@ -27,7 +29,8 @@ export async function askContainer(pod: Pod, waitedMs: number, context: AgentCon
   if (question === undefined) return { reason: "Free", message: "the pod no longer asks to be asked" };
   const limitMs = limitOf(pod);
   const limit = formatDuration(limitMs);
-  const subject = "advice" in question ? "the pod" : `the container ${question.container}`;
+  const own = "advice" in question ? "the pod" : `the container ${question.container}`;
+  const subject = projectOfPod(pod) === undefined ? own : `the service ${serviceOfPod(pod)}`;
   if (waitedMs >= limitMs) return { reason: "LimitReached", message: `${subject} has used its limit of ${limit}` };
   const answer =
     "advice" in question ? unanswered(`${question.key} ${question.advice}`) : await askInTime(pod, question, context);

@@ -1,55 +1,83 @@
-/** Asks one pod's container again and again while an update waits for it, and decides when its turn may stop it. */
+/** Asks a pod and its siblings again and again while an update waits for them, and decides when its turn may begin. */
 
 import { join } from "node:path";
 import pLimit from "p-limit";
 import type { ExtensionHost } from "#agent/extension.ts";
 import type { Pod } from "#api/kinds/pod.ts";
+import { isPodActive } from "#api/kinds/pod-state.ts";
 import { containerOrderAnnotation } from "#api/rules/container-order.ts";
 import { lifetimes } from "#lib/lifetimes.ts";
 import { sameJson } from "#lib/same-json.ts";
+import { hasStopQuestion } from "../../contract/busy/annotations.ts";
 import { isBeingStopped, isRefusal, type StopAnswer, stopRequest } from "../../contract/busy/stop-request.ts";
+import { turnOrder } from "../../contract/projects/membership.ts";
+import { projectOfPod } from "../pod-groups.ts";
 import { askContainer, askEveryMs, limitOf } from "./ask-container.ts";
 import { WaitRecord } from "./wait-record.ts";
+
+interface Request {
+  readonly pod: Pod;
+  /** The pods that have a say. */
+  readonly asked: readonly Pod[];
+  /** The uids of the pods that the turn has begun to stop, and that keep running until all agree. */
+  readonly kept: readonly string[];
+  /** Undefined while no pod is kept. */
+  readonly turn: number | undefined;
+}
 
 export class AskedPod {
   readonly #host: ExtensionHost;
   readonly #uid: string;
-  /** The pod as the fleet has it; undefined while it has no request. */
-  #pod: Pod | undefined;
+  /** The uids of the board's pods whose stop has begun. That is never taken back. */
+  readonly #released: Set<string>;
+  #request: Request | undefined;
   #answer: StopAnswer | undefined;
-  /** Whether the pod's stop has begun. It is never taken back. */
-  #isReleased = false;
+  /** Whether the request has had its turn. A speaker that the turn does not change may get another request later. */
+  #isDone = false;
   #record: WaitRecord | undefined;
   /** Questions and writes run one after another. */
   readonly #inTurn = pLimit(1);
   #cancelTimer = () => {};
 
-  constructor(host: ExtensionHost, uid: string) {
+  constructor(host: ExtensionHost, uid: string, released: Set<string>) {
     this.#host = host;
     this.#uid = uid;
+    this.#released = released;
   }
 
   get answer(): StopAnswer | undefined {
     return this.#answer;
   }
 
-  /** Whether the pod keeps running although an update has deleted it. */
-  get isKept(): boolean {
-    return !this.#isReleased && openTurn(this.#pod) !== undefined;
+  get kept(): readonly string[] {
+    return this.#request?.kept ?? [];
   }
 
-  update(pod: Pod): void {
-    const before = this.#pod;
-    if (isBeingStopped(pod) && openTurn(pod) === undefined) this.#isReleased = true;
-    this.#pod = this.#isReleased || stopRequest.read(pod).value === undefined ? undefined : pod;
-    if (this.#pod === undefined) {
-      if (before !== undefined) this.#withdraw(readOrder(before) !== readOrder(pod));
-    } else if (before === undefined || openTurn(before) !== openTurn(pod)) this.#enqueue(() => this.#ask());
+  /** `group` are the pod and its siblings, as the fleet has them. */
+  update(pod: Pod, group: readonly Pod[]): void {
+    const before = this.#request;
+    const { cause, turn } = stopRequest.read(pod).value ?? {};
+    const listed =
+      cause === "template" ? group.map((each) => turnOrder.read(each).value?.ends).find(Boolean) : undefined;
+    const kept = group
+      .filter((each) => turn !== undefined && isBeingStopped(each))
+      .map(({ metadata }) => metadata.uid ?? "")
+      .filter((uid) => (listed ?? [this.#uid]).includes(uid) && !this.#released.has(uid));
+    const isEnding = isBeingStopped(pod) && kept.length === 0;
+    const hasSay = (each: Pod) =>
+      hasStopQuestion(each) && (isPodActive(each) || kept.includes(each.metadata.uid ?? ""));
+    const asked = group.some(hasSay) ? group.filter(hasSay) : [pod];
+    const isOver = cause === undefined || isEnding || (this.#isDone && turn !== undefined && kept.length === 0);
+    this.#request = isOver ? undefined : { pod, asked, kept, turn: kept.length > 0 ? turn : undefined };
+    if (isEnding) this.end();
+    else if (this.#request === undefined) {
+      if (before !== undefined) this.#withdraw(this.#isDone || readOrder(before.pod) !== readOrder(pod));
+    } else if (before === undefined || before.turn !== this.#request.turn) this.#enqueue(() => this.#ask());
+    this.#isDone &&= isOver && cause !== undefined;
   }
 
   end(): void {
-    this.#isReleased = true;
-    this.#pod = undefined;
+    this.#request = undefined;
     this.#cancelTimer();
   }
 
@@ -57,44 +85,57 @@ export class AskedPod {
     const { context, wake, readSliceAgain } = this.#host;
     this.#record ??= await WaitRecord.open(join(context.podsDirectory, this.#uid, "not-now.json"), context);
     const record = this.#record;
-    // Only a question that began after the deletion has arrived may release the pod.
-    const pod = this.#pod;
-    if (pod === undefined) return;
+    // Only a question that began after the deletion has arrived may release the pods.
+    const request = this.#request;
+    if (request === undefined) return;
     this.#cancelTimer();
-    const answer = await askContainer(pod, record.waitedMs, context);
-    if (this.#pod === undefined) return;
-    const turn = openTurn(pod) === record.passedTurn ? undefined : openTurn(pod);
+    const { pod, asked, kept } = request;
+    const given = stopRequest.read(pod).value;
+    // A turn that an earlier process has begun goes on, or the board would run half of its services.
+    const hasBegun = kept.some((uid) => record.released.includes(uid));
+    const answers = hasBegun
+      ? []
+      : await Promise.all(asked.map((each) => askContainer(each, record.waitedMs, context)));
+    if (this.#request === undefined) return;
+    const answer = answers.find(isRefusal) ?? answers.find(({ reason }) => reason === "LimitReached") ?? answers[0];
     const isRefused = isRefusal(answer);
-    const passesTurn = isRefused && turn !== undefined && stopRequest.read(pod).value?.passesTurn === true;
-    await record.count(isRefused, limitOf(pod), passesTurn ? turn : record.passedTurn);
-    if (this.#pod === undefined) return;
-    const reported = { ...answer, passedTurn: record.passedTurn };
-    const isNews = !sameJson(reported, this.#answer);
+    const hasTurn = request.turn !== undefined && request.turn !== record.passedTurn;
+    const isReleased = hasBegun || (hasTurn && !isRefused);
+    const earlier = given?.turn === undefined ? undefined : record.passedTurn;
+    const passedTurn = isRefused && hasTurn && given?.passesTurn === true ? request.turn : earlier;
+    const limitsMs = asked.map(limitOf);
+    const released = isReleased && projectOfPod(pod) !== undefined ? [...kept] : undefined;
+    await record.count(isRefused, Math.max(...limitsMs), { passedTurn, released });
+    if (this.#request === undefined) return;
+    const reported = answer && { ...answer, passedTurn };
+    if (!sameJson(reported, this.#answer) && !isReleased) wake(this.#uid);
     this.#answer = reported;
-    if (turn !== undefined && !isRefused) {
-      this.end();
+    if (isReleased) {
+      for (const uid of kept) this.#released.add(uid);
+      this.#isDone = true;
       readSliceAgain();
       return;
     }
-    if (isNews) wake(this.#uid);
-    const leftMs = isRefused ? Math.max(0, limitOf(pod) - record.waitedMs) : askEveryMs;
-    this.#later(Math.min(askEveryMs, leftMs), () => this.#ask());
+    const leftMs = limitsMs
+      .filter((_, index) => isRefusal(answers[index]))
+      .map((ms) => Math.max(0, ms - record.waitedMs));
+    this.#later(Math.min(askEveryMs, ...leftMs), () => this.#ask());
   }
 
   /**
    * The wait of a container that is still busy counts on, because a newer version withdraws the request for a moment.
-   * `hasOrder`: the container is stopped within its pod, so the next wait has the whole limit.
+   * `isOver`: the stop has taken place and the pod stays, so the next wait has the whole limit.
    */
-  #withdraw(hasOrder: boolean): void {
+  #withdraw(isOver: boolean): void {
     const wasBusy = isRefusal(this.#answer) || this.#answer?.reason === "LimitReached";
     this.#answer = undefined;
     this.#cancelTimer();
-    if (this.#isReleased) return;
+    this.#host.wake(this.#uid);
     const reset = async () => this.#record?.reset();
     this.#enqueue(async () => {
       this.#record?.pause();
-      if (!wasBusy || hasOrder) await reset();
-      else if (!this.#isReleased) this.#later(lifetimes.notNow.rememberedMs, reset);
+      if (!wasBusy || isOver) await reset();
+      else this.#later(lifetimes.notNow.rememberedMs, reset);
     });
   }
 
@@ -110,9 +151,4 @@ export class AskedPod {
 
 function readOrder({ metadata }: Pod): string | undefined {
   return metadata.annotations?.[containerOrderAnnotation.key];
-}
-
-/** The turn in which an update has begun to stop the pod; undefined if the pod stays, or is stopped by something else. */
-function openTurn(pod: Pod | undefined): number | undefined {
-  return pod !== undefined && isBeingStopped(pod) ? stopRequest.read(pod).value?.turn : undefined;
 }

@@ -1,14 +1,18 @@
 /** How long "not now" has delayed a stop. It is kept in a file, so that no restart begins a limit again. */
+
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { z } from "zod";
 import type { AgentContext } from "#agent/agent-context.ts";
 import { messageOf } from "#lib/errors.ts";
 import { jsonAs } from "#lib/parse-json.ts";
+import { sameJson } from "#lib/same-json.ts";
 
 const recordSchema = z.object({
   waitedMs: z.number(),
   round: z.string().optional(),
   passedTurn: z.number().optional(),
+  /** The uids of the pods of a turn that has begun. */
+  released: z.array(z.string()).optional(),
 });
 type Stored = z.infer<typeof recordSchema>;
 
@@ -49,9 +53,13 @@ export class WaitRecord {
     return this.#now.passedTurn;
   }
 
+  get released(): readonly string[] {
+    return this.#now.released ?? [];
+  }
+
   /** Records an answer. The time counts from a "not now" until the next yes, or until `pause`. */
-  async count(isRefused: boolean, limitMs: number, passedTurn = this.passedTurn): Promise<void> {
-    this.#now = { ...this.#now, waitedMs: this.waitedMs, passedTurn };
+  async count(isRefused: boolean, limitMs: number, turn: Pick<Stored, "passedTurn" | "released"> = {}): Promise<void> {
+    this.#now = { ...this.#now, ...turn, waitedMs: this.waitedMs };
     this.#countedMs = isRefused ? this.#context.clock.monotonicMs() : undefined;
     const stepMs = limitMs / stepsPerLimit;
     await this.#write({ ...this.#now, waitedMs: Math.ceil(this.#now.waitedMs / stepMs) * stepMs });
@@ -70,7 +78,7 @@ export class WaitRecord {
 
   /** A full disk must not hold up the answer. The record in memory then serves until the program restarts. */
   async #write(next: Stored): Promise<void> {
-    if (next.waitedMs === this.#stored.waitedMs && next.passedTurn === this.#stored.passedTurn) return;
+    if (sameJson(next, this.#stored)) return;
     this.#stored = next;
     try {
       await writeFile(`${this.#path}.new`, JSON.stringify(next), { flush: true });

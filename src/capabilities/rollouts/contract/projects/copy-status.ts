@@ -105,7 +105,7 @@ export function countCrashes(pod: Pod): number {
  * Returns the pod's status as if it had begun with the `changed` pods, since which the board has restarted `boots` times.
  * So the earlier crashes of an unchanged service say nothing against the revision.
  */
-function withOwnCrashes(pod: Pod, boots: number, changed: readonly Pod[]): PodStatus {
+export function withOwnCrashes(pod: Pod, boots: number, changed: readonly Pod[]): PodStatus {
   const joined = boardCopy.read(pod).value?.joined;
   const ownBoots = boardRestartsOf(pod);
   if (joined === undefined && ownBoots === boots) return pod.status;

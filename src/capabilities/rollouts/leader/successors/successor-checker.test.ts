@@ -7,7 +7,7 @@ import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { resourceQuotaResource } from "#api/kinds/resource-quota.ts";
 import { imagePinName } from "#api/rules/images/pod-images.ts";
 import { findSuccessorWait } from "#api/rules/successor-wait.ts";
-import { announcedPodPlaceholder, announcedVersion } from "#capabilities/images/contract/announced-version.ts";
+import { announcedVersion, listAnnouncedPods } from "#capabilities/images/contract/announced-version.ts";
 import { acceptsAnyArchitecture, anyArchitectureAnnotation } from "#capabilities/images/contract/architectures.ts";
 import { imagePinResource } from "#capabilities/images/contract/image-pin.ts";
 import { isPinValid } from "#capabilities/images/contract/image-pins.ts";
@@ -123,7 +123,7 @@ describe.each(fetchingCases)("%s", (_, kind, spec) => {
     await fleet.setImage("v2");
     await waitsFor("Fetching");
     const pinNameOf = (pod: Pod | undefined) => pod && imagePinName(pod, { image: "v2", policy: "Always" }, "pulled");
-    const fetched = (await listAnnouncing()).map((pod) => pinNameOf(announcedPodPlaceholder(pod)));
+    const fetched = (await listAnnouncing()).map((pod) => pinNameOf(listAnnouncedPods(pod)[0]));
     await fleet.small.until("all pods are replaced", async () => {
       await answer("Ready");
       return `${await fleet.images()}` === `${all("v2")}`;
@@ -212,7 +212,7 @@ describe.each<Case>([...fetchingCases, ["a DaemonSet", "DaemonSet", {}]])("%s th
     await fleet.create({}, "v1", spec);
     await fleet.patch({ spec: { template: { metadata: { annotations: { [anyArchitectureAnnotation]: "true" } } } } });
     await fleet.small.until("it is announced", async () => (await listAnnouncing()).length > 0);
-    const fetched = (await listAnnouncing()).flatMap((pod) => announcedPodPlaceholder(pod) ?? []);
+    const fetched = (await listAnnouncing()).flatMap(listAnnouncedPods);
     expect(new Set(fetched.map(acceptsAnyArchitecture))).toEqual(new Set([true]));
   });
 });
