@@ -4,13 +4,20 @@
  */
 
 import { createSiblingTest, createWordLookup, nameWorkload } from "#api/rules/applications/application-name.ts";
+import { applicationKey, applicationOfWorkload } from "#api/rules/applications/application-ref.ts";
 import { successBody } from "#client/reply.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import type { HealthRow } from "#lib/parts/fault.ts";
 import { poll } from "#lib/poll.ts";
-import { describeVersions } from "#protocol/telemetry/describe-versions.ts";
-import { type Overview, overviewOfNamespace, overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
+import { describeChanged, describeVersions } from "#protocol/telemetry/describe-versions.ts";
+import {
+  type Overview,
+  overviewOfNamespace,
+  overviewPath,
+  overviewSchema,
+  type WorkloadOverview,
+} from "#protocol/telemetry/overview.ts";
 import { verdictText } from "#protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
 import type { CliExtension } from "./command-set.ts";
@@ -77,9 +84,17 @@ export async function showApplicationStatus(
       ({ kind, metadata }) => `${kind.toLowerCase()}s` === entry?.resource && metadata.name === entry.name,
     );
   const all = overviewOfNamespace(overview, namespace);
+  const applications = all.applications.filter(isOwn);
+  const keys = new Set(applications.map((each) => applicationKey(applicationOfWorkload(each))));
+  const projects = all.projects?.filter((each) => keys.has(applicationKey(applicationOfWorkload(each)))) ?? [];
   // A problem that names no workload, such as that of a claim, may be the application's.
-  const attention = all.attention.filter(({ application }) => application === undefined || isOwn(application));
-  const text = overviewText({ applications: all.applications.filter(isOwn), attention, claims: [] }, [], io.nowMs());
+  const attention = all.attention.filter(
+    ({ application: own }) =>
+      own === undefined ||
+      isOwn(own) ||
+      projects.some(({ resource, name }) => resource === own.resource && name === own.name),
+  );
+  const text = overviewText({ applications, projects, attention, claims: [] }, [], io.nowMs(), applications);
   const idle = `${name} in the namespace ${namespace} has no workload that runs or is about to`;
   io.out(text.trimStart() || `${idle}. \`bramble get apps -A\` lists all namespaces.\n`);
 }
@@ -156,18 +171,24 @@ async function readBoardSections(dataDir: string, extensions: readonly CliExtens
 
 const problemsMax = 20;
 
-function overviewText(overview: Overview, extensions: readonly CliExtension[], nowMs: number): string {
+/** `listed` are the table's rows. */
+function overviewText(
+  overview: Overview,
+  extensions: readonly CliExtension[],
+  nowMs: number,
+  listed = replaceGlobalServices(overview),
+): string {
   const { applications, attention } = overview;
   const added = extensions.map(({ statusSection }) => statusSection?.(overview));
   const sections = [versionsText(overview, nowMs), ...added, writesTable(overview)].filter(
     (section) => section !== undefined,
   );
   const findWord = createWordLookup(applications);
-  const rows = applications.map((entry) => {
+  const rows = listed.map((entry) => {
     const { namespace, resource, verdict, ready, desired, addresses } = entry;
     return [
       namespace,
-      findWord(entry),
+      resource === "projects" ? `app/${applicationOfWorkload(entry).name}` : findWord(entry),
       resource.endsWith("jobs") ? "-" : `${ready}/${desired}`,
       toOneLine(verdictText(verdict, nowMs)),
       toOneLine(addresses[0] ?? ""),
@@ -185,14 +206,22 @@ function overviewText(overview: Overview, extensions: readonly CliExtension[], n
   ].join("");
 }
 
-/** Lists the workloads whose boards do not all run the current version, or are pinned. */
-function versionsText({ applications }: Overview, nowMs: number): string | undefined {
-  const hasSiblings = createSiblingTest(applications);
-  const lines = applications
-    .filter(({ versions }) => versions?.some(({ current, pinned }) => !current || pinned))
-    .map(
-      (each) => `${nameWorkload(each, hasSiblings(each))} runs ${toOneLine(describeVersions([each], nowMs), 500)}\n`,
-    );
+/** A Project takes the row of its first global service, and stands for all of them. */
+function replaceGlobalServices({ applications, projects = [] }: Overview): readonly WorkloadOverview[] {
+  const findProject = ({ namespace, project }: WorkloadOverview) =>
+    projects.find((each) => each.namespace === namespace && each.name === project);
+  return [...new Set(applications.map((each) => findProject(each) ?? each))];
+}
+
+/** Lists the revisions of the applications with global services, and the other workloads whose boards are behind or pinned. */
+function versionsText(overview: Overview, nowMs: number): string | undefined {
+  const hasSiblings = createSiblingTest(overview.applications);
+  const lines = replaceGlobalServices(overview)
+    .filter(({ revision, versions }) => revision || versions?.some(({ current, pinned }) => !current || pinned))
+    .map((each) => {
+      const text = [describeVersions([each], nowMs), describeChanged(each.revision)].filter(Boolean).join("; ");
+      return `${nameWorkload(each, each.revision === undefined && hasSiblings(each))} runs ${toOneLine(text, 500)}\n`;
+    });
   return lines.length === 0 ? undefined : lines.join("");
 }
 

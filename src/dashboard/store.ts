@@ -1,4 +1,5 @@
 /** The state of the page, as signals that views read; signing in and out. */
+
 import { computed, signal } from "@preact/signals";
 import { hasStatus, httpStatus } from "#api/send-request.ts";
 import type { FleetFacts } from "./link/fleet-facts.ts";
@@ -14,7 +15,7 @@ import { groupApplications } from "./state/applications.ts";
 import { applyMessages } from "./state/apply-messages.ts";
 import { hasCurrentData, type Moment } from "./state/board-status.ts";
 import { sortByName } from "./state/by-name.ts";
-import { emptyFleet, type FleetState } from "./state/fleet-state.ts";
+import { emptyFleet, type FleetState, type WorkloadState } from "./state/fleet-state.ts";
 import { keepRetained } from "./state/keep-retained.ts";
 import { listOpenProblems } from "./state/open-problems.ts";
 
@@ -31,8 +32,12 @@ const fleet = signal<FleetState>(emptyFleet);
 export const summary = computed(() => fleet.value.summary);
 export const boards = computed(() => fleet.value.boards);
 export const pods = computed(() => fleet.value.pods);
-export const workloads = computed(() => fleet.value.workloads);
-export const applications = computed(() => groupApplications(workloads.value.values()));
+/** A Project has the topic of a workload, but no pods of its own. */
+export const workloadsAndProjects = computed(() => fleet.value.workloads);
+export const workloads = computed<ReadonlyMap<string, WorkloadState>>(
+  () => new Map([...workloadsAndProjects.value].filter(([, { resource }]) => resource !== "projects")),
+);
+export const applications = computed(() => groupApplications(workloadsAndProjects.value.values()));
 export const claims = computed(() => fleet.value.claims);
 export const attention = computed(() => fleet.value.attention);
 export const problems = computed(() => listOpenProblems(attention.value.values()));

@@ -16,25 +16,32 @@ import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { claimsOfPod } from "#api/pod-claims.ts";
 import { createSiblingTest } from "#api/rules/applications/application-name.ts";
-import { findGroup } from "#api/rules/applications/application-ref.ts";
+import { composeProjectLabel, findGroup } from "#api/rules/applications/application-ref.ts";
 import { hasStopOrder } from "#api/rules/container-order.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
 import { revisionKey, templateHashLabel } from "#api/rules/deployment/names.ts";
 import { podOwner } from "#api/rules/pod-owner.ts";
-import { stoppedLabel } from "#api/rules/stopped-workload.ts";
 import { hasEarlierRevision } from "#api/rules/workload-revisions.ts";
 import type { Informer } from "#client/informer.ts";
 import { objectKey } from "#client/object-cache.ts";
 import type { SharedInformers } from "#client/shared-informers.ts";
 import { countVersions } from "#protocol/telemetry/running-versions.ts";
+import { combineVerdicts } from "#protocol/telemetry/verdict.ts";
 import type { RolloutTelemetry, RunningVersion, WorkloadTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import { applicationAddresses } from "./topics/addresses.ts";
 import { autoscalerTelemetry } from "./topics/autoscaler.ts";
-import { type DaemonSetView, daemonSetTelemetry, type TargetBoards } from "./topics/daemon-set.ts";
+import {
+  type DaemonSetView,
+  daemonSetTelemetry,
+  type FleetBoards,
+  isStoppedSet,
+  type TargetBoards,
+} from "./topics/daemon-set.ts";
 import { type FleetView, isOfflineIn } from "./topics/fleet-view.ts";
+import { namespacedName } from "./topics/topic-of.ts";
 import { cronJobTelemetry, deploymentTelemetry, jobTelemetry, statefulSetTelemetry } from "./topics/workload.ts";
-import { type Application, serviceSelectsLabels } from "./verdicts/application.ts";
+import { type Application, isOwnApplication, type PodGroup, serviceSelectsLabels } from "./verdicts/application.ts";
 import { type ClosedPort, findClosedPort } from "./verdicts/closed-port.ts";
 import { findFailedRun } from "./verdicts/failed-run.ts";
 import { isKnownToRun, type JudgedWorkload, judgeWorkload } from "./verdicts/judge.ts";
@@ -45,21 +52,26 @@ export const workloadResources = ["daemonsets", "deployments", "statefulsets", "
 
 /** The details of a rollout. The first extension that returns a value wins. */
 export interface WorkloadAdditions {
-  staging?(workload: ApiObject): RolloutTelemetry["staging"];
+  rolloutFields?(workload: ApiObject): Pick<RolloutTelemetry, "staging" | "outcome" | "project">;
   updates?(workload: ApiObject): RolloutTelemetry["updates"];
   boardSteps?(view: DaemonSetView): TargetBoards;
+  listProjects?(): Iterable<ApiObject>;
+  /** Undefined before the Project's first revision. */
+  describeProject?(key: string, boards: FleetBoards): Described | undefined;
   /** Undefined if the extension knows of nothing wrong with the claim's data. The worst of all answers counts. */
   judgeData?(claim: PersistentVolumeClaim): DataState | undefined;
 }
 
 /** The fields that depend on the kind of workload. */
-type Described = Omit<JudgedWorkload, "resource"> &
-  Pick<Application, "failedRun"> & {
+export type Described = Omit<JudgedWorkload, "resource"> &
+  Partial<Pick<Application, "failedRun" | "services" | "versions" | "canUndo">> & {
     readonly object: ApiObject & {
       readonly status: { readonly conditions?: Application["conditions"] | undefined } | object;
     };
     readonly template: { readonly metadata?: { readonly labels?: Application["podLabels"] | undefined } | undefined };
   };
+
+type Place = Pick<Application, "resource" | "namespace" | "name">;
 
 const byOwner = (pod: Pod): readonly string[] => {
   const owner = podOwner(pod);
@@ -105,7 +117,10 @@ export class Applications {
     this.#ingressesIn = this.informers.ingresses.cache.indexBy(byNamespace);
   }
 
-  *workloadRefs(): Iterable<Pick<Application, "resource" | "namespace" | "name">> {
+  /** Lists everything that has a workload's topic, also the Projects. */
+  *workloadRefs(): Iterable<Place> {
+    for (const { metadata } of this.#additions.flatMap((each) => [...(each.listProjects?.() ?? [])]))
+      yield { resource: "projects", ...namespacedName(metadata) };
     for (const resource of workloadResources) {
       const { cache }: Informer<ApiObject> = this.informers[resource];
       for (const { metadata } of cache.values())
@@ -113,8 +128,10 @@ export class Applications {
     }
   }
 
-  all(view: FleetView): Application[] {
-    const all = Array.from(this.workloadRefs()).flatMap((place) => this.find(place, view) ?? []);
+  all(view: FleetView): { readonly applications: Application[]; readonly projects: Application[] } {
+    const found = Array.from(this.workloadRefs()).flatMap((place) => this.#findAlone(place, view) ?? []);
+    const all = found.filter(({ resource }) => resource !== "projects");
+    const byProject = Map.groupBy(all, projectKeyOf);
     const toMember = ({ namespace, resource, name, rollout: { application, owner } }: Application) => ({
       namespace,
       resource,
@@ -123,25 +140,44 @@ export class Applications {
       owner,
     });
     const hasSiblings = createSiblingTest(all.map(toMember));
-    return all.map((each) => (each.rollout.application ? { ...each, hasSiblings: hasSiblings(toMember(each)) } : each));
+    return {
+      applications: all.map((each) =>
+        each.rollout.application ? { ...each, hasSiblings: hasSiblings(toMember(each)) } : each,
+      ),
+      projects: found
+        .filter(({ resource }) => resource === "projects")
+        .map((project) => judgeWhole(project, byProject.get(projectKeyOf(project)) ?? [])),
+    };
   }
 
-  find(place: Pick<Application, "resource" | "namespace" | "name">, view: FleetView): Application | undefined {
+  find(place: Place, view: FleetView): Application | undefined {
+    const found = this.#findAlone(place, view);
+    if (found === undefined || place.resource !== "projects") return found;
+    const others = workloadResources.flatMap((resource) => {
+      const { cache }: Informer<ApiObject> = this.informers[resource];
+      const own = cache.list().filter((each) => projectKeyOf(each) === projectKeyOf(found));
+      return own.flatMap(({ metadata }) => this.#findAlone({ resource, ...namespacedName(metadata) }, view) ?? []);
+    });
+    return judgeWhole(found, others);
+  }
+
+  /** A Project's verdict covers only its global services here. */
+  #findAlone(place: Place, view: FleetView): Application | undefined {
     const { resource, namespace, name } = place;
     const described = this.#describeWorkload(resource, `${namespace}/${name}`, view);
     if (described === undefined) return undefined;
-    const { object, template, pods } = described;
-    const [staging] = this.#additions.flatMap((each) => each.staging?.(object) ?? []);
+    const { object, template, pods, services, versions } = described;
     const updates = this.#findUpdates(object);
     const application = findGroup(object.metadata);
     const rollout = {
       ...described.rollout,
       ...(application && { application }),
-      ...(staging && { staging }),
+      ...this.#additions.find((each) => each.rolloutFields)?.rolloutFields?.(object),
       ...(updates && { updates }),
     };
     const podLabels = template.metadata?.labels ?? {};
-    const closedPorts = isBatch(resource) ? [] : this.#listClosedPorts({ namespace, podLabels, pods }, view);
+    const groups = isBatch(resource) ? [] : (services ?? [{ podLabels, pods }]);
+    const closedPorts = groups.flatMap((group) => this.#listClosedPorts(namespace, group, view));
     const judged = {
       ...described,
       rollout,
@@ -157,12 +193,14 @@ export class Applications {
       metadata: object.metadata,
       rollout,
       pods,
+      services,
+      versions,
       failedRun: described.failedRun,
       skippedRuns: described.skippedRuns,
       ...judgeWorkload(judged, isOfflineIn(view), view.nowMs, view.findUnknownBoard),
       podLabels,
       conditions: ("conditions" in object.status && object.status.conditions) || [],
-      canUndo: hasEarlierRevision(resource, object.metadata),
+      canUndo: described.canUndo ?? hasEarlierRevision(resource, object.metadata),
     };
   }
 
@@ -176,20 +214,23 @@ export class Applications {
   buildTelemetry(application: Application, view: FleetView): WorkloadTelemetry {
     const { resource, namespace, name, rollout, verdict, running } = application;
     const [autoscaler] = this.#autoscalersOf.get(`${resource} ${namespace}/${name}`);
-    const addresses = this.addressesOf(application, view);
+    const groups = application.services ?? [application];
+    const addresses = [...new Set(groups.flatMap((group) => this.#listAddresses(namespace, group, view)))];
     // A DaemonSet's `desired` leaves out a board that is not Ready, although its pod may still be.
-    const ready = resource === "daemonsets" ? Math.min(running, rollout.ready) : running;
+    const ready = rollout.boards === undefined ? running : Math.min(running, rollout.ready);
     return {
       ...rollout,
       verdict,
       ...(!isBatch(resource) && { ready, available: Math.min(rollout.available, ready) }),
-      ...(!isBatch(resource) && { versions: this.#countVersions(application, view) }),
+      ...(!isBatch(resource) && {
+        versions: resource === "projects" ? application.versions : this.#countVersions(application, view),
+      }),
       ...(addresses.length > 0 && { addresses }),
       ...(autoscaler !== undefined && { autoscaler: autoscalerTelemetry(autoscaler) }),
     };
   }
 
-  addressesOf({ namespace, podLabels, pods }: Application, view: FleetView): string[] {
+  #listAddresses(namespace: string, { podLabels, pods }: PodGroup, view: FleetView): string[] {
     const isOffline = isOfflineIn(view);
     const services = this.#servicesIn.get(namespace).filter((service) => serviceSelectsLabels(service, podLabels));
     const isPublished = services.length > 0 || pods.some(hasHostPort);
@@ -202,7 +243,7 @@ export class Applications {
   }
 
   /** Lists the containers of a workload for which the leader looks for newer images. */
-  listUpdatedContainers({ resource, namespace, name }: Pick<Application, "resource" | "namespace" | "name">): string[] {
+  listUpdatedContainers({ resource, namespace, name }: Place): string[] {
     const known = workloadResources.find((each) => each === resource);
     const object = known && this.informers[known].cache.get(`${namespace}/${name}`);
     return (object && this.#findUpdates(object))?.map(({ container }) => container) ?? [];
@@ -235,10 +276,7 @@ export class Applications {
     return newest?.metadata.labels?.[templateHashLabel];
   }
 
-  #listClosedPorts(
-    { namespace, podLabels, pods }: Pick<Application, "namespace" | "podLabels" | "pods">,
-    view: FleetView,
-  ): ClosedPort[] {
+  #listClosedPorts(namespace: string, { podLabels, pods }: PodGroup, view: FleetView): ClosedPort[] {
     const entrances = {
       services: this.#servicesIn.get(namespace).filter((service) => serviceSelectsLabels(service, podLabels)),
       ingresses: this.#ingressesIn.get(namespace),
@@ -256,14 +294,17 @@ export class Applications {
   #describeWorkload(resource: string, key: string, view: FleetView): Described | undefined {
     const { daemonsets, deployments, statefulsets, jobs, cronjobs } = this.informers;
     const pods = this.#podsOf.get(`${resource} ${key}`);
+    const isAway = ({ metadata }: Node) => isOfflineIn(view)(metadata.name);
+    const boards = { nodes: view.nodes, isAway, nowMs: view.nowMs };
     switch (resource) {
+      case "projects":
+        return this.#additions.find((each) => each.describeProject)?.describeProject?.(key, boards);
       case "daemonsets": {
         const object = daemonsets.cache.get(key);
         if (object === undefined) return undefined;
         const { template } = object.spec;
-        const isAway = ({ metadata }: Node) => isOfflineIn(view)(metadata.name);
-        const isStopped = hasStopOrder(object) || template.spec.nodeSelector?.[stoppedLabel] !== undefined;
-        const own = { set: object, nodes: view.nodes, pods, isAway, nowMs: view.nowMs };
+        const isStopped = isStoppedSet(object);
+        const own = { ...boards, set: object, pods };
         const steps = this.#additions.find((each) => each.boardSteps)?.boardSteps?.(own);
         return { object, template, pods, isStopped, rollout: daemonSetTelemetry(own, steps) };
       }
@@ -300,6 +341,17 @@ export class Applications {
         return undefined;
     }
   }
+}
+
+function projectKeyOf({ metadata }: Pick<ApiObject, "metadata">): string {
+  return `${metadata.namespace}/${metadata.labels?.[composeProjectLabel] ?? ""}`;
+}
+
+/** Gives a Project the verdict on its whole application. `workloads` are those with its label. */
+function judgeWhole(project: Application, workloads: readonly Application[]): Application {
+  const others = workloads.filter((each) => isOwnApplication(each) && each.rollout.project === undefined);
+  const counted = project.rollout.boards === undefined ? others : [project, ...others];
+  return { ...project, hasSiblings: false, verdict: combineVerdicts(counted) };
 }
 
 function hasHostPort({ spec }: Pod): boolean {

@@ -107,7 +107,7 @@ export class FleetTopics {
       isVoter: (node) => view.voters.some((voter) => voter.node === node),
       voterOnly: view.voters.flatMap((voter) => this.#findVoterOnlyView(voter) ?? []),
       pods: Array.from(pods.cache.values()),
-      applications: this.applications.all(view),
+      ...this.applications.all(view),
       services: Array.from(services.cache.values()),
       volumes: Array.from(volumes.cache.values()),
       claims: Array.from(claims.cache.values()).flatMap((claim) => {

@@ -10,9 +10,9 @@ import { nodeStatus } from "./topics/node-status.ts";
 /** A non-voter `board` sees only itself. */
 export function listBoards(topics: FleetTopics, board: string | undefined): ListedBoard[] {
   const view = topics.buildView();
-  const { applications, pods, metrics, isVoter } = topics.troubleView();
+  const { applications, projects = [], pods, metrics, isVoter } = topics.troubleView();
   const versions = listBoardVersions(
-    applications.map((each) => ({ ...each, ...topics.applications.buildTelemetry(each, view) })),
+    [...projects, ...applications].map((each) => ({ ...each, ...topics.applications.buildTelemetry(each, view) })),
     pods.map((pod) => ({
       namespace: pod.metadata.namespace ?? "",
       node: pod.spec.nodeName,

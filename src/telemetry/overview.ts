@@ -4,7 +4,7 @@ import { parseTime } from "#api/meta/time.ts";
 import { boardLabel } from "#api/volume-names.ts";
 import { objectKey } from "#client/object-cache.ts";
 import { withoutLogLines } from "#protocol/telemetry/news.ts";
-import type { ClaimOverview, Overview } from "#protocol/telemetry/overview.ts";
+import type { ClaimOverview, Overview, WorkloadOverview } from "#protocol/telemetry/overview.ts";
 import { compareVerdicts } from "#protocol/telemetry/verdict.ts";
 import type { Attentions } from "./attention/attention-watch.ts";
 import { planAttention, type TroubleView } from "./attention/plan.ts";
@@ -12,40 +12,22 @@ import { addedFields } from "./extension.ts";
 import type { FleetTopics } from "./fleet-topics.ts";
 import { type FleetView, isOfflineIn } from "./topics/fleet-view.ts";
 import { namespacedName } from "./topics/topic-of.ts";
-import { isOwnApplication } from "./verdicts/application.ts";
+import { type Application, isOwnApplication } from "./verdicts/application.ts";
 
 /** Builds the overview. `known` has the dates of lasting problems. A non-voter `board` sees only its own entries. */
 export function buildOverview(topics: FleetTopics, known: Attentions, board: string | undefined): Overview {
   const view = topics.buildView();
   const troubles = topics.troubleView();
   const seesAll = board === undefined || troubles.isVoter(board);
-  const applications = troubles.applications
-    .filter((each) => isOwnApplication(each) && (seesAll || each.pods.some(({ spec }) => spec.nodeName === board)))
-    .sort(
-      (one, other) =>
-        compareVerdicts(one.verdict, other.verdict) ||
-        `${one.namespace} ${one.name}`.localeCompare(`${other.namespace} ${other.name}`),
-    )
-    .map((application) => {
-      const { namespace, resource, name } = application;
-      const telemetry = topics.applications.buildTelemetry(application, view);
-      const { verdict, ready, desired, addresses = [], images, versions } = telemetry;
-      const boards = new Set(application.pods.flatMap(({ spec }) => spec.nodeName ?? []));
-      const group = application.rollout.application;
-      return {
-        namespace,
-        resource,
-        name,
-        ...(group && { application: group }),
-        verdict,
-        ready,
-        desired,
-        addresses,
-        images,
-        versions,
-        offlineBoards: Array.from(boards).filter(isOfflineIn(view)),
-      };
-    });
+  const list = (all: readonly Application[] = []) =>
+    all
+      .filter((each) => isOwnApplication(each) && (seesAll || each.pods.some(({ spec }) => spec.nodeName === board)))
+      .sort(
+        (one, other) =>
+          compareVerdicts(one.verdict, other.verdict) ||
+          `${one.namespace} ${one.name}`.localeCompare(`${other.namespace} ${other.name}`),
+      )
+      .map((each) => describeWorkload(each, topics, view));
   const attention = Array.from(planAttention(troubles, topics.additions, known).attentions, ([id, entry]) => ({
     id,
     ...withoutLogLines(entry),
@@ -55,7 +37,8 @@ export function buildOverview(topics: FleetTopics, known: Attentions, board: str
     each.overviewFields?.(view, troubles.applications),
   );
   return {
-    applications,
+    applications: list(troubles.applications),
+    projects: list(troubles.projects),
     attention: attention.filter(isOwn),
     upgrade,
     claims: listLocalClaims(topics, view).filter(isOwn),
@@ -64,6 +47,28 @@ export function buildOverview(topics: FleetTopics, known: Attentions, board: str
     writes: listWrites(topics, view, troubles).filter(isOwn),
     sites: seesAll ? sites : undefined,
     bridges: bridges?.filter(isOwn),
+  };
+}
+
+function describeWorkload(workload: Application, topics: FleetTopics, view: FleetView): WorkloadOverview {
+  const { namespace, resource, name } = workload;
+  const telemetry = topics.applications.buildTelemetry(workload, view);
+  const { application, project, revision, verdict, ready, desired, addresses = [], images, versions } = telemetry;
+  const boards = new Set(workload.pods.flatMap(({ spec }) => spec.nodeName ?? []));
+  return {
+    namespace,
+    resource,
+    name,
+    ...(application && { application }),
+    project,
+    revision,
+    verdict,
+    ready,
+    desired: telemetry.boards?.length ?? desired,
+    addresses,
+    images,
+    versions,
+    offlineBoards: Array.from(boards).filter(isOfflineIn(view)),
   };
 }
 

@@ -21,7 +21,7 @@ import { buildOverview } from "./overview.ts";
 import { PacedTopics } from "./paced-topics.ts";
 import { applicationDiscovery, boardDiscovery, discoveryTopic, fleetDiscovery } from "./topics/discovery.ts";
 import { eventNews } from "./topics/event-news.ts";
-import { claimTopic, namespacedName } from "./topics/topic-of.ts";
+import { claimTopic } from "./topics/topic-of.ts";
 import { createFollow, followObjects } from "./touched-topics.ts";
 
 export interface TelemetryOptions extends Environment, FleetTopicsOptions {
@@ -122,7 +122,7 @@ export class Telemetry {
   }
 
   #followNodes(): void {
-    const { nodes, daemonsets, configMaps } = this.#topics.informers;
+    const { nodes, configMaps } = this.#topics.informers;
     configMaps.onChange(({ object }) => {
       if (parseVoterOnlyRecord(object) !== undefined) this.#schedulePublish([{ about: "fleet" }]);
     });
@@ -134,11 +134,9 @@ export class Telemetry {
       this.#schedulePublish([...nodeTopics(metadata.name), { about: "fleet" }]);
       this.#republishClaims(this.#boards.copyAges(metadata.name));
       this.#schedulePublish(
-        Iterator.from(daemonsets.cache.values()).map((set) => ({
-          about: "workload",
-          resource: "daemonsets",
-          ...namespacedName(set.metadata),
-        })),
+        Iterator.from(this.#topics.applications.workloadRefs())
+          .filter(({ resource }) => resource === "daemonsets" || resource === "projects")
+          .map((each) => ({ about: "workload", ...each })),
       );
     });
     const endFacts = this.#options.onFactsChange(() => {
@@ -225,7 +223,7 @@ export class Telemetry {
     this.#markDue([{ about: "fleet" }]);
     // Publish each application whose verdict has changed. Time alone, or a CronJob's run, can change it.
     const judged = new Map<string, string>();
-    for (const { resource, namespace, name, verdict, running } of view.applications) {
+    for (const { resource, namespace, name, verdict, running } of [...view.applications, ...(view.projects ?? [])]) {
       const topic = { about: "workload", resource, namespace, name } as const;
       const key = this.#topics.topicName(topic);
       const text = `${running} ${verdictText(verdict)} ${verdict.since}`;
@@ -278,8 +276,8 @@ export class Telemetry {
         this.outlets.publishDiscovery(name, ({ hasWill }) =>
           boardDiscovery(fleet, version, node, { metrics, hasWill }),
         );
-    } else if (topic.about === "workload" && topic.resource !== "jobs") {
-      // Jobs are not announced: they are short-lived, and Home Assistant would keep a history of each.
+    } else if (topic.about === "workload" && topic.resource !== "jobs" && topic.resource !== "projects") {
+      // Jobs are short-lived, and Home Assistant would keep a history of each. A Project's services are announced.
       if (exists)
         this.outlets.publishDiscovery(discoveryTopic(fleet, topic), () =>
           applicationDiscovery(fleet, version, topic, this.#topics.applications.listUpdatedContainers(topic)),

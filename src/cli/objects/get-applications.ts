@@ -1,14 +1,15 @@
 /** `bramble get apps`: applications with their verdicts and addresses. */
 
 import { resourceOfKind } from "#api/api-path.ts";
+import { applicationKey, applicationOfWorkload } from "#api/rules/applications/application-ref.ts";
 import type { Application } from "#api/rules/applications/find-applications.ts";
 import { listApplications } from "#api/rules/applications/read-applications.ts";
 import { hasStatus, httpStatus } from "#api/send-request.ts";
 import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
 import { UsageError } from "#lib/errors.ts";
 import { sharePath } from "#protocol/namespace-share.ts";
-import { describeVersions, isUniform } from "#protocol/telemetry/describe-versions.ts";
-import { type Overview, overviewPath, overviewSchema } from "#protocol/telemetry/overview.ts";
+import { describeChanged, describeVersions, isUniform, listCounted } from "#protocol/telemetry/describe-versions.ts";
+import { type Overview, overviewPath, overviewSchema, type WorkloadOverview } from "#protocol/telemetry/overview.ts";
 import { combineVerdicts, type Verdict, verdictText } from "#protocol/telemetry/verdict.ts";
 import { textTable } from "../output.ts";
 import type { NamedApplications } from "./application-words.ts";
@@ -17,6 +18,7 @@ import type { GetFlags } from "./get-command.ts";
 import type { ObjectSession } from "./object-session.ts";
 
 type Row = ReturnType<typeof toRow>;
+type Counted = Omit<WorkloadOverview, "namespace" | "offlineBoards">;
 
 export async function getApplications(named: NamedApplications, flags: GetFlags): Promise<void> {
   const { session, names } = named;
@@ -61,16 +63,19 @@ function toRow({ namespace, name, type, workloads }: Application, overview: Over
       (each) => each.namespace === namespace && each.resource === place.resource && each.name === place.name,
     );
     const unseen: Verdict = { state: "Updating", reason: "it was just created" };
-    const { verdict = unseen, ready = 0, desired = 0, addresses = [], images, versions } = entry ?? {};
-    return { ...place, verdict, ready, desired, addresses, images, versions };
+    const { verdict = unseen, ready = 0, desired = 0, addresses = [], images, versions, project } = entry ?? {};
+    return { ...place, verdict, ready, desired, addresses, images, versions, project };
   });
+  const key = applicationKey({ namespace, name, type });
+  const project = overview.projects?.find((each) => applicationKey(applicationOfWorkload(each)) === key);
   const dataOnly: Verdict = { state: "Stopped", reason: "only its data is left" };
   return {
     namespace,
     name,
     type,
-    verdict: entries.length === 0 ? dataOnly : combineVerdicts(entries),
+    verdict: entries.length === 0 ? dataOnly : (project?.verdict ?? combineVerdicts(entries)),
     addresses: [...new Set(entries.flatMap(({ addresses }) => addresses))],
+    project,
     workloads: entries,
   };
 }
@@ -78,9 +83,13 @@ function toRow({ namespace, name, type, workloads }: Application, overview: Over
 function formatRows({ io, namespace }: ObjectSession, rows: readonly Row[], { output, headers }: GetFlags): string {
   if (rows.length === 0) return "";
   const isWide = output === "wide";
-  const hasVersions = isWide || rows.some(({ workloads }) => !workloads.every(isUniform));
+  const hasVersions = isWide || rows.some(({ project, workloads }) => project?.versions || !workloads.every(isUniform));
   const cells = rows.map((row) => {
-    const lasting = row.workloads.filter(({ resource }) => !resource.endsWith("jobs"));
+    const counted = listCounted<Counted>(row);
+    const lasting = counted.filter(
+      ({ resource, revision, versions }) => !resource.endsWith("jobs") && (revision === undefined || versions),
+    );
+    const versions = [describeVersions(counted, io.nowMs()), describeChanged(row.project?.revision)];
     const sum = (count: "ready" | "desired") => lasting.reduce((total, each) => total + each[count], 0);
     return [
       row.namespace,
@@ -89,7 +98,7 @@ function formatRows({ io, namespace }: ObjectSession, rows: readonly Row[], { ou
       lasting.length === 0 ? "-" : `${sum("ready")}/${sum("desired")}`,
       verdictText(row.verdict, io.nowMs()),
       (isWide ? row.addresses : row.addresses.slice(0, 1)).join(","),
-      ...(hasVersions ? [describeVersions(row.workloads, io.nowMs())] : []),
+      ...(hasVersions ? [versions.filter(Boolean).join("; ")] : []),
     ];
   });
   const heads = ["NAMESPACE", "NAME", "TYPE", "READY", "VERDICT", "ADDRESS", ...(hasVersions ? ["VERSION"] : [])];

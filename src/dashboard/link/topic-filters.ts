@@ -18,7 +18,8 @@ const anyNamespace = "/namespaces/+/";
 /** Returns one topic filter for each kind that a role may grant, covering all namespaces. */
 export function filtersPerKind(fleet: string): readonly string[] {
   const root = telemetryRoot(fleet);
-  const kinds = ["pods/+", ...workloads.map((resource) => `workloads/${resource}/+`), "claims/+", "events", "history"];
+  const ofWorkloads = [...workloads, "projects"].map((resource) => `workloads/${resource}/+`);
+  const kinds = ["pods/+", ...ofWorkloads, "claims/+", "events", "history"];
   return [
     `${root}/fleet`,
     `${root}/nodes/+/+`,

@@ -2,7 +2,7 @@ import { computed } from "@preact/signals";
 import { createSiblingTest, nameWorkload } from "#api/rules/applications/application-name.ts";
 import { hrefOf, type ObjectPlace } from "../routes.ts";
 import { omitDefaultNamespace } from "../state/omit-default-namespace.ts";
-import { workloads } from "../store.ts";
+import { workloads, workloadsAndProjects } from "../store.ts";
 
 const hasSiblings = computed(() => createSiblingTest(workloads.value.values()));
 
@@ -13,6 +13,6 @@ export function ApplicationLink({ place }: { readonly place: ObjectPlace }) {
 
 /** The name of a workload's application. */
 export function nameOnPage(place: ObjectPlace): string {
-  const workload = workloads.value.get(`${place.namespace}/${place.resource}/${place.name}`) ?? place;
-  return omitDefaultNamespace(nameWorkload(workload, hasSiblings.value(workload)));
+  const workload = workloadsAndProjects.value.get(`${place.namespace}/${place.resource}/${place.name}`) ?? place;
+  return omitDefaultNamespace(nameWorkload(workload, place.resource !== "projects" && hasSiblings.value(workload)));
 }

@@ -9,14 +9,21 @@ export interface ApplicationState extends ApplicationRef {
   readonly key: string;
   /** Sorted by name. The Jobs of a CronJob are not among them. */
   readonly workloads: readonly WorkloadState[];
+  /** The revision and the rollout of a Compose application. */
+  readonly project?: WorkloadState | undefined;
   readonly verdict: Verdict;
   readonly addresses: readonly string[];
 }
 
-export function groupApplications(workloads: Iterable<WorkloadState>): ReadonlyMap<string, ApplicationState> {
-  const unowned = Array.from(workloads).filter(({ owner }) => owner === undefined);
+export function groupApplications(all: Iterable<WorkloadState>): ReadonlyMap<string, ApplicationState> {
+  const unowned = Array.from(all).filter(({ owner }) => owner === undefined);
   const groups = groupWorkloads(unowned.sort((one, other) => compareNames(one.name, other.name)));
-  return new Map(groups.map((group) => [applicationKey(group), buildApplication(group, group.workloads)]));
+  const built = groups.map((group) => {
+    const project = group.workloads.find(({ resource }) => resource === "projects");
+    const workloads = group.workloads.filter((each) => each !== project);
+    return buildApplication(group, workloads, project);
+  });
+  return new Map(built.filter(({ workloads }) => workloads.length > 0).map((each) => [each.key, each]));
 }
 
 /** Presents one service of an application, or one Job of a CronJob, like an application. */
@@ -25,9 +32,19 @@ export function presentAlone(workload: WorkloadState): ApplicationState {
   return buildApplication({ namespace, type: resource, name }, [workload]);
 }
 
-function buildApplication(ref: ApplicationRef, workloads: readonly WorkloadState[]): ApplicationState {
+function buildApplication(
+  ref: ApplicationRef,
+  workloads: readonly WorkloadState[],
+  project?: WorkloadState,
+): ApplicationState {
   const addresses = Array.from(new Set(workloads.flatMap(({ addresses = [] }) => addresses)));
-  return { ...ref, key: applicationKey(ref), workloads, verdict: combineVerdicts(workloads), addresses };
+  const verdict = project?.verdict ?? combineVerdicts(workloads);
+  return { ...ref, key: applicationKey(ref), workloads, project, verdict, addresses };
+}
+
+/** The Project whose revisions a page shows. A page with one service of `whole` has them only for a global one. */
+export function findProject(shown: ApplicationState, whole: ApplicationState | undefined): WorkloadState | undefined {
+  return shown.project ?? (shown.workloads[0]?.project === undefined ? undefined : whole?.project);
 }
 
 export function routeToApplication({ namespace, type, name }: ApplicationRef): Route {

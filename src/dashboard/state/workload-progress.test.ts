@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { samplePod, sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import type { PodState, WorkloadState } from "./fleet-state.ts";
 import { formatAge, formatBytes, formatShare } from "./format-values.ts";
-import { isRollingOut, ownedPods, workloadProgress } from "./workload-progress.ts";
+import { isRollingOut, isRolloutUrgent, ownedPods, workloadProgress } from "./workload-progress.ts";
 
 const workload = (rest: Partial<WorkloadState> = {}): WorkloadState => ({
   ...sampleWorkload(),
@@ -31,21 +31,29 @@ describe("figures are spoken", () => {
 });
 
 describe("a rollout", () => {
+  const updated = { node: "pi-2", state: "updated" } as const;
   it.each<[string, Partial<WorkloadState>, number]>([
     ["complete", {}, 1],
     ["1 of 3 updated", { complete: false, updated: 1, available: 3 }, 1 / 3],
     ["2 of 3 available", { complete: false, updated: 3, available: 2 }, 2 / 3],
     [
       "1 of 2 updated, 1 offline, updated when back",
-      { complete: false, desired: 2, updated: 1, available: 1, boards: [{ node: "pi-3", state: "offline" }] },
+      { complete: false, desired: 2, updated: 1, available: 1, boards: [updated, { node: "pi-3", state: "offline" }] },
       1 / 2,
     ],
     ["0 of 3 updated, 1 failed", { complete: false, updated: 0, boards: [{ node: "pi-1", state: "failed" }] }, 0],
     [
       "1 of 2 updated, 1 pinned",
-      { complete: false, updated: 2, available: 3, boards: [{ node: "pi-1", state: "updated", step: "pinned" }] },
+      {
+        complete: false,
+        updated: 2,
+        available: 3,
+        boards: [updated, { node: "pi-1", state: "updated", step: "pinned" }],
+      },
       1 / 2,
     ],
+    ["0 of 3 updated", { complete: false, updated: 3, boards: [{ node: "pi-1", state: "outdated" }] }, 0],
+    ["undone", { outcome: { result: "Undone", id: "a.3", seen: false } }, 0],
     ["0 of 0 available", { complete: false, desired: 0, updated: 0 }, 0],
   ])("has come so far: %s", (words, rest, share) => {
     expect(workloadProgress(workload(rest))).toMatchObject({ words, share });
@@ -73,6 +81,15 @@ describe("a rollout", () => {
     ["a pod crashes later", false, { complete: false, verdict: { state: "Degraded" } }],
     ["a Job runs", false, { complete: false, resource: "jobs", verdict: { state: "Updating" } }],
   ])("when %s, is under way: %s", (_, isActive, rest) => expect(isRollingOut(workload(rest))).toBe(isActive));
+
+  it.each(["Undone", "Succeeded"] as const)(
+    "stays first while the outcome %s is unseen, whatever the verdict",
+    (result) => {
+      const isFirst = (seen: boolean) =>
+        isRolloutUrgent(workload({ outcome: { result, id: "a.3", seen }, verdict: { state: "Degraded" } }));
+      expect([isFirst(false), isFirst(true)]).toEqual([true, false]);
+    },
+  );
 
   it("finds its own pods", () => {
     const pod = (name: string, owner?: PodState["owner"]): PodState => {

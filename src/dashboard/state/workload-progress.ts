@@ -26,6 +26,9 @@ export function verdictTone({ state }: Verdict): Tone {
 /** Returns the progress of a Job or a rollout. Its colour shows the application's overall status. */
 export function workloadProgress(workload: WorkloadState): Progress {
   const tone = verdictTone(workload.verdict);
+  const { result, seen } = workload.outcome ?? {};
+  if (result === "Undone" && !seen) return { share: 0, words: "undone", tone: "bad" };
+  if (result === "Undoing") return { share: 0, words: "being undone", tone: "bad" };
   return { ...(workload.resource === "jobs" ? jobProgress(workload) : rolloutProgress(workload)), tone };
 }
 
@@ -41,14 +44,19 @@ function rolloutProgress(workload: WorkloadState): Omit<Progress, "tone"> {
   const desired = Math.max(0, workload.desired - pinned.length);
   const offline = boards?.filter(({ state }) => state === "offline").length ?? 0;
   const failed = boards?.filter(({ state }) => state === "failed").length ?? 0;
-  const done = Math.max(0, Math.min(updated, available) - pinned.filter(({ state }) => state === "updated").length);
+  const counted = Math.max(0, Math.min(updated, available) - pinned.filter(({ state }) => state === "updated").length);
+  // When a rollout begins, the workload's figures are still those of the last one.
+  const done = Math.min(
+    counted,
+    boards?.filter(({ step, state }) => state === "updated" && step !== "pinned").length ?? counted,
+  );
   const share = complete ? 1 : desired === 0 ? 0 : Math.min(done / desired, 1);
   const words = [
     complete
       ? "complete"
       : `${done} of ${desired} ${updated >= desired && boards === undefined ? "available" : "updated"}`,
     ...(pinned.length > 0 ? [`${pinned.length} pinned`] : []),
-    ...(offline > 0 ? [`${offline} offline, updated when back`] : []),
+    ...(offline > 0 ? [`${offline} offline${workload.outcome?.result === "Undone" ? "" : ", updated when back"}`] : []),
     ...(failed > 0 ? [`${failed} failed`] : []),
     ...(suspended === true ? ["paused"] : []),
   ].join(", ");
@@ -59,20 +67,19 @@ function rolloutProgress(workload: WorkloadState): Omit<Progress, "tone"> {
 export function isRollingOut(workload: WorkloadState): boolean {
   const { resource, complete, staging, verdict, versions = [] } = workload;
   if (resource === "jobs" || resource === "cronjobs" || verdict.state === "Stopped") return false;
+  if (resource === "projects" && workload.boards === undefined) return false;
   if (staging?.phase === "Stopped" || staging?.approval !== undefined) return true;
   if (complete) return false;
   const hasOldPods = versions.some(({ current, boards, offline, pinned = 0 }) => !current && boards > offline + pinned);
   return verdict.state === "Updating" || staging?.phase === "Progressing" || hasOldPods;
 }
 
-/** Whether the fleet has undone the last update. If the restored version has a problem of its own, that matters more. */
-export function isFreshlyUndone({ staging, verdict }: WorkloadState): boolean {
-  return staging?.phase === "Undone" && verdict.state !== "Down" && verdict.state !== "Degraded";
-}
-
-/** Whether the card of the rollout comes first on the application's page. */
+/** Whether the card of the rollout comes first on the application's page: until somebody has seen how it ended. */
 export function isRolloutUrgent(workload: WorkloadState): boolean {
-  return isRollingOut(workload) || isFreshlyUndone(workload);
+  const { resource, boards, staging, outcome, verdict } = workload;
+  if (resource === "projects" && boards === undefined) return false;
+  const isWatched = staging?.phase === "Progressing" && staging.stages !== undefined && verdict.state !== "Stopped";
+  return isRollingOut(workload) || isWatched || outcome?.seen === false;
 }
 
 /** Returns the pods that a workload owns, in their given order. */
@@ -92,12 +99,14 @@ export function ownedJobs(workloads: Iterable<WorkloadState>, { namespace, resou
   );
 }
 
-/** Counts ready pods (for a Job, completions); undefined if there are only CronJobs, which own no pods. */
+/** Counts ready pods (for a Job, completions; for a Project, boards); undefined if there are only CronJobs, which own no pods. */
 export function countReady(workloads: readonly WorkloadState[]): { ready: number; desired: number } | undefined {
-  const counted = workloads.filter(({ resource }) => resource !== "cronjobs");
+  const counted = workloads.filter(
+    ({ resource, boards }) => resource !== "cronjobs" && (resource !== "projects" || boards),
+  );
   if (counted.length === 0) return undefined;
   return {
     ready: counted.reduce((sum, each) => sum + (each.resource === "jobs" ? each.available : each.ready), 0),
-    desired: counted.reduce((sum, { desired }) => sum + desired, 0),
+    desired: counted.reduce((sum, { boards, desired }) => sum + (boards?.length ?? desired), 0),
   };
 }

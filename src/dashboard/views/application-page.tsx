@@ -1,12 +1,13 @@
 /** The first screen of every application's page: its verdict and actions, an active rollout, its trouble and its log. */
 
 import type { ComponentChildren } from "preact";
+import { listCounted } from "#protocol/telemetry/describe-versions.ts";
 import { Sections } from "../extension.tsx";
 import { OriginNotice } from "../parts/origin-notice.tsx";
 import { Page } from "../parts/page.tsx";
 import { RunningVersions } from "../parts/running-versions.tsx";
 import { Addresses, isWebUrl, OpenLink, VerdictLine } from "../parts/verdict.tsx";
-import { type ApplicationState, routeToApplication } from "../state/applications.ts";
+import { type ApplicationState, findProject, routeToApplication } from "../state/applications.ts";
 import { isRollingOut, isRolloutUrgent } from "../state/workload-progress.ts";
 import { ApplicationLog } from "./application-log.tsx";
 import { ApplicationPast } from "./application-past.tsx";
@@ -40,20 +41,21 @@ export function ApplicationPage({ application, whole, children }: ApplicationPag
       </div>
     </>
   );
+  const rollouts = listCounted({ workloads, project: findProject(application, whole) });
   const back = whole === undefined ? backToApplications : { to: routeToApplication(whole), label: whole.name };
   return (
     <Page title={name} back={back} aside={head}>
-      {workloads.filter(isRolloutUrgent).map((workload) => (
+      {rollouts.filter(isRolloutUrgent).map((workload) => (
         <RolloutCard
           key={workload.key}
           workload={workload}
-          isNamed={second !== undefined}
+          isNamed={second !== undefined && workload.resource !== "projects"}
           buttons={
             isRollingOut(workload) && <Sections at="rolloutActions" props={{ application: whole ?? application }} />
           }
         />
       ))}
-      <RunningVersions workloads={workloads.filter((workload) => !isRolloutUrgent(workload))} />
+      <RunningVersions workloads={rollouts.filter((workload) => !isRolloutUrgent(workload))} />
       {addresses.length > 0 && (
         <section class="head-addresses" aria-label={addresses.length === 1 ? "Address" : "Addresses"}>
           <Addresses urls={addresses} />
@@ -65,7 +67,7 @@ export function ApplicationPage({ application, whole, children }: ApplicationPag
       {first !== undefined && <OriginNotice place={first} />}
       <ApplicationLog key={workloads[0]?.key} name={name} workloads={workloads} />
       <Sections at="applicationCharts" props={{ application }} />
-      <ApplicationPast key={application.key} application={application} />
+      <ApplicationPast key={application.key} application={application} project={findProject(application, whole)} />
       <div class="tiles">{children}</div>
     </Page>
   );

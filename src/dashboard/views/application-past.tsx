@@ -1,8 +1,10 @@
 /** The one place for an application's past: what has happened, its revisions, and its events. */
+
 import { useSignal } from "@preact/signals";
 import { Sections } from "../extension.tsx";
 import { Choices } from "../parts/page.tsx";
 import type { ApplicationState } from "../state/applications.ts";
+import type { WorkloadState } from "../state/fleet-state.ts";
 import { hidden } from "../store.ts";
 import { ObjectEvents } from "./event-list.tsx";
 
@@ -10,13 +12,19 @@ type View = "What happened" | "Revisions" | "Events";
 
 const revisedResources = ["deployments", "daemonsets", "statefulsets"];
 
-export function ApplicationPast({ application }: { readonly application: ApplicationState }) {
+interface ApplicationPastProps {
+  readonly application: ApplicationState;
+  readonly project: WorkloadState | undefined;
+}
+
+export function ApplicationPast({ application, project }: ApplicationPastProps) {
   const chosen = useSignal<View | undefined>(undefined);
-  // Each service of a larger application has its revisions and events on its own page.
+  // Each service of a larger application has its events on its own page, and without a Project also its revisions.
   const workload = application.workloads.length === 1 ? application.workloads[0] : undefined;
+  const revised = project ?? (revisedResources.includes(workload?.resource ?? "") ? workload : undefined);
   const views: View[] = [];
   if (!hidden.value.has("history")) views.push("What happened");
-  if (revisedResources.includes(workload?.resource ?? "")) views.push("Revisions");
+  if (revised !== undefined) views.push("Revisions");
   if (workload !== undefined) views.push("Events");
   const view = views.find((each) => each === chosen.value) ?? views[0];
   if (view === undefined) return null;
@@ -34,7 +42,7 @@ export function ApplicationPast({ application }: { readonly application: Applica
         )}
       </div>
       {view === "What happened" && <Sections at="applicationPast" props={{ application }} />}
-      {view === "Revisions" && workload && <Sections at="workloadRevisions" props={{ workload }} />}
+      {view === "Revisions" && revised && <Sections at="workloadRevisions" props={{ workload: revised }} />}
       {view === "Events" && workload && <ObjectEvents {...workload} />}
     </section>
   );

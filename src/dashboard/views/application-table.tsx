@@ -1,5 +1,5 @@
 /** A table of applications, or of the services or Jobs of one. Those with the worst verdict come first. */
-import { describeVersions, summarizeVersions } from "#protocol/telemetry/describe-versions.ts";
+import { describeVersions, listCounted, summarizeVersions } from "#protocol/telemetry/describe-versions.ts";
 import { verdictStates } from "#protocol/telemetry/verdict.ts";
 import { Age } from "../parts/figures.tsx";
 import { LongName } from "../parts/long-name.tsx";
@@ -14,8 +14,8 @@ const columns: readonly Column<ApplicationState>[] = [
   { key: "kind", words: "Kind", sortBy: describeKind },
   { key: "namespace", words: "Namespace", sortBy: ({ namespace }) => namespace },
   { key: "verdict", words: "Status", sortBy: ({ verdict }) => verdictStates.indexOf(verdict.state) },
-  { key: "ready", words: "Ready", sortBy: ({ workloads }) => countReady(workloads)?.ready, isLargestFirst: true },
-  { key: "image", words: "Version", sortBy: ({ workloads }) => describeVersions(workloads) },
+  { key: "ready", words: "Ready", sortBy: (each) => countReady(listCounted(each))?.ready, isLargestFirst: true },
+  { key: "image", words: "Version", sortBy: (each) => describeVersions(listCounted(each)) },
   { key: "age", words: "Age", sortBy: (application) => -findCreatedMs(application) },
   { key: "open", words: "Address" },
 ];
@@ -47,8 +47,8 @@ export function ApplicationTable({
 
 function Row({ application }: { readonly application: ApplicationState }) {
   const { namespace, name, verdict, addresses } = application;
-  const count = countReady(application.workloads);
-  const versions = summarizeVersions(application.workloads, Date.now());
+  const count = countReady(listCounted(application));
+  const versions = summarizeVersions(listCounted(application), Date.now());
   return (
     <tr>
       <td class="cell-name">

@@ -1,16 +1,19 @@
 /** Chooses the page for an address: an application of one workload has one page, whichever address leads to it. */
+
 import { type ApplicationRef, applicationKey, applicationOfWorkload } from "#api/rules/applications/application-ref.ts";
 import { Sections } from "../extension.tsx";
 import { MissingObject } from "../parts/missing-object.tsx";
 import { Page } from "../parts/page.tsx";
 import type { ObjectPlace } from "../routes.ts";
-import { type ApplicationState, presentAlone } from "../state/applications.ts";
+import { type ApplicationState, findProject, presentAlone } from "../state/applications.ts";
 import type { WorkloadState } from "../state/fleet-state.ts";
-import { applications, isLoaded, workloads } from "../store.ts";
+import { isRolloutUrgent } from "../state/workload-progress.ts";
+import { applications, isLoaded, workloads, workloadsAndProjects } from "../store.ts";
 import { ApplicationPage, backToApplications } from "./application-page.tsx";
 import { ApplicationTable } from "./application-table.tsx";
 import { CronJobCards } from "./cron-job-cards.tsx";
 import { EarlierLogs } from "./earlier-logs.tsx";
+import { RolloutCard } from "./rollout-card.tsx";
 import { WorkloadCards } from "./workload-cards.tsx";
 
 /** The page of a Compose project or a Helm release. */
@@ -22,10 +25,10 @@ export function ApplicationView({ namespace, type, name }: ApplicationRef) {
 
 /** The page of a workload's application; if that has more, the page of this service or Job alone. */
 export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
-  const workload = workloads.value.get(`${namespace}/${resource}/${name}`);
+  const workload = workloadsAndProjects.value.get(`${namespace}/${resource}/${name}`);
   if (workload === undefined) return <MissingApplication namespace={namespace} resource={resource} name={name} />;
   const whole = findApplicationOf(workload);
-  if (whole?.workloads.every(({ key }) => key === workload.key))
+  if (whole?.project === workload || whole?.workloads.every(({ key }) => key === workload.key))
     return <FoundApplication application={whole} whole={undefined} />;
   return <FoundApplication application={presentAlone(workload)} whole={whole} />;
 }
@@ -43,8 +46,12 @@ interface FoundApplicationProps {
 
 function FoundApplication({ application, whole }: FoundApplicationProps) {
   const [first, second] = application.workloads;
+  const project = findProject(application, whole);
+  // The rollouts of replicated services are on their own pages.
+  const rollout = project?.boards ? project : second === undefined && first?.schedule === undefined ? first : undefined;
   return (
     <ApplicationPage application={application} whole={whole}>
+      {rollout !== undefined && !isRolloutUrgent(rollout) && <RolloutCard workload={rollout} />}
       {first === undefined || second !== undefined ? (
         <ServiceCards application={application} />
       ) : first.schedule === undefined ? (

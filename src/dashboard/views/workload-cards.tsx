@@ -1,4 +1,4 @@
-/** The cards about one workload: its rollout on each board, its settings, its data and its pods. */
+/** The cards about one workload: its settings, its data and its pods. */
 
 import { useSignal } from "@preact/signals";
 import { Sections } from "../extension.tsx";
@@ -9,11 +9,10 @@ import { nameKind } from "../state/applications.ts";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { formatCount } from "../state/format-values.ts";
 import { hasPodProblem } from "../state/pod-health.ts";
-import { isRolloutUrgent, ownedPods } from "../state/workload-progress.ts";
+import { ownedPods } from "../state/workload-progress.ts";
 import { podsByName } from "../store.ts";
 import { Owner } from "./pod-view.tsx";
 import { PodTable } from "./pods-view.tsx";
-import { RolloutCard } from "./rollout-card.tsx";
 import { Scale } from "./workload-actions.tsx";
 import { WorkloadImages } from "./workload-images.tsx";
 
@@ -25,7 +24,6 @@ export function WorkloadCards({ workload }: { readonly workload: WorkloadState }
   const { namespace, resource, name, autoscaler, owner } = workload;
   return (
     <>
-      {!isRolloutUrgent(workload) && <RolloutCard workload={workload} />}
       <WorkloadImages key={`images ${workload.uid}`} workload={workload} />
       <Sections key={`settings ${workload.uid}`} at="workloadSettings" props={{ workload }} />
       <Sections at="applicationData" props={{ workloads: [workload] }} />

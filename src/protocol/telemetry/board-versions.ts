@@ -24,18 +24,22 @@ interface Named {
   readonly name: string;
 }
 
-type Workload = Named & Pick<WorkloadTelemetry, "versions" | "boards">;
+type Workload = Named & Pick<WorkloadTelemetry, "versions" | "boards" | "project" | "application" | "revision">;
 type Pod = Pick<Named, "namespace"> & Pick<PodTelemetry, "node" | "owner" | "version" | "phase" | "status">;
 
-/** Returns each board's versions by its name. */
+/** Returns each board's versions by its name. A Project among the `workloads` stands for its global services. */
 export function listBoardVersions(
-  workloads: Iterable<Workload>,
+  workloads: readonly Workload[],
   pods: Iterable<Pod>,
 ): ReadonlyMap<string, readonly BoardVersion[]> {
   const podsOf = Map.groupBy(pods, ({ namespace, owner }) => `${namespace}/${owner?.resource}/${owner?.name}`);
   const byBoard = new Map<string, BoardVersion[]>();
-  for (const workload of workloads) {
-    const own = podsOf.get(`${workload.namespace}/${workload.resource}/${workload.name}`) ?? [];
+  const keyOf = ({ namespace, resource, name }: Named) => `${namespace}/${resource}/${name}`;
+  const parts = Map.groupBy(workloads, (each) =>
+    keyOf(each.project === undefined ? each : { ...each, resource: "projects", name: each.project }),
+  );
+  for (const workload of workloads.filter(({ project }) => project === undefined)) {
+    const own = parts.get(keyOf(workload))?.flatMap((each) => podsOf.get(keyOf(each)) ?? []) ?? [];
     for (const [board, version] of listOfWorkload(workload, own)) {
       const list = byBoard.get(board) ?? [];
       if (list.length === 0) byBoard.set(board, list);
@@ -59,6 +63,14 @@ function* listOfWorkload(workload: Workload, pods: readonly Pod[]): Iterable<[st
     const failure = failing.has(board) && { isFailing: true };
     return [board, { workload: { namespace, resource, name }, name: text, isBehind, pinnedSince, ...failure }];
   };
+  if (workload.revision !== undefined) {
+    const application = workload.application?.name ?? name;
+    for (const { node, revision } of boards) {
+      const own = versions.find((each) => revision !== undefined && each.revision === revision);
+      yield describe(node, `${application} ${own?.name ?? "(not running)"}`, own?.current ?? false);
+    }
+    return;
+  }
   const running = Map.groupBy(
     pods.filter(({ version }) => version !== undefined),
     ({ node = "" }) => node,

@@ -114,7 +114,7 @@ export const telemetryCatalogue: readonly CataloguedTopic[] = [
     schema: workloadTelemetrySchema,
     retained: true,
     description:
-      "A workload, its verdict, and the progress of its rollout. An empty message follows when it is deleted.",
+      "A workload, its verdict, and the progress of its rollout. An empty message follows when it is deleted. With the resource `projects`, it is a whole Compose application with its revision, and counts boards instead of pods.",
   },
   {
     pattern: "namespaces/<namespace>/claims/<claim>",

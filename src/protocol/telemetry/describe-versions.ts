@@ -1,11 +1,28 @@
 /** The versions that run, in the words that pages and commands share. Pure. */
+
 import { formatAge } from "#api/printing.ts";
-import type { PodVersion, RunningVersion } from "./workload-telemetry.ts";
+import { toOneLine } from "#lib/one-line.ts";
+import type { PodVersion, RevisionTelemetry, RunningVersion } from "./workload-telemetry.ts";
 
 export interface VersionedWorkload {
   /** The images of the pod template. */
   readonly images?: readonly string[] | undefined;
   readonly versions?: readonly RunningVersion[] | undefined;
+  readonly revision?: RevisionTelemetry | undefined;
+}
+
+/** Lists what an application's figures come from: its Project stands for the global services. */
+export function listCounted<T extends { readonly project?: string | undefined }>(application: {
+  readonly project?: T | undefined;
+  readonly workloads: readonly T[];
+}): readonly T[] {
+  const { project, workloads } = application;
+  return project === undefined ? workloads : [project, ...workloads.filter((each) => each.project === undefined)];
+}
+
+/** Returns a text such as `revision 3 changed db, till`, or an empty one. A first revision changes nothing. */
+export function describeChanged(revision: RevisionTelemetry | undefined): string {
+  return revision?.changed.length ? `revision ${revision.number} changed ${revision.changed.join(", ")}` : "";
 }
 
 /**
@@ -30,16 +47,17 @@ export function summarizeVersions(workloads: readonly VersionedWorkload[], nowMs
     { boards: sum("boards"), offline: sum("offline"), pinned: sum("pinned"), pinnedSince },
     nowMs,
   );
-  const counts = workloads.map(({ images, versions }) => ({
+  const counts = workloads.map(({ images, versions, revision }) => ({
     images,
+    revision,
     versions: versions?.map((each) => ({ ...each, offline: 0, pinned: undefined })),
   }));
   return `${describeVersions(counts)}${notes && ` · ${notes}`}`;
 }
 
 function describeWorkload(workload: VersionedWorkload, nowMs: number | undefined): string {
-  const { images = [], versions } = workload;
-  const wished = nameImages(images);
+  const { images = [], versions, revision } = workload;
+  const wished = revision?.name ?? nameImages(images);
   if (versions === undefined) return wished;
   if (versions.length === 0) return wished && `${wished} on no board`;
   if (isUniform(workload)) return versions[0]?.name ?? "";
@@ -74,6 +92,16 @@ export function isOfVersion(own: PodVersion, { hash, images, builds }: PodVersio
     own.images.join() === images.join() &&
     own.builds.every((build, index) => build === "" || build === builds[index])
   );
+}
+
+const descriptionLengthMax = 60;
+const namingImagesMax = 2;
+
+/** Names a Project's revision by its description, or else by its new images: `revision 3 (kiosk:3)`. */
+export function nameRevision(number: number, description: string | undefined, images: readonly string[]): string {
+  if (description) return `revision ${number} "${toOneLine(description, descriptionLengthMax)}"`;
+  const isShort = images.length > 0 && images.length <= namingImagesMax;
+  return `revision ${number}${isShort ? ` (${nameImages(images)})` : ""}`;
 }
 
 export function nameImages(images: readonly string[]): string {

@@ -8,7 +8,7 @@ import { attentionSchema } from "./news.ts";
 import { diskWritesSchema } from "./node-telemetry.ts";
 import { siteOverviewSchema } from "./site-overview.ts";
 import { verdictSchema } from "./verdict.ts";
-import { applicationGroupSchema, claimCopySchema, runningVersionSchema } from "./workload-telemetry.ts";
+import { applicationGroupSchema, claimCopySchema, revisionSchema, runningVersionSchema } from "./workload-telemetry.ts";
 
 /** GET: voters, and users who may look at all namespaces, get everything; any other board gets only the applications with pods on it. */
 export const overviewPath = "/bramble/v1/overview";
@@ -49,24 +49,31 @@ const directorySchema = z.object({
 });
 export type DirectoryOverview = z.infer<typeof directorySchema>;
 
+const workloadSchema = z.object({
+  namespace: z.string(),
+  resource: z.string(),
+  name: z.string(),
+  /** Absent for a workload that is an application by itself. */
+  application: applicationGroupSchema.optional(),
+  /** The Project of a global Compose service. */
+  project: z.string().optional(),
+  /** Only for a Project. */
+  revision: revisionSchema.optional(),
+  verdict: verdictSchema.transform(restoreUnknownVerdict),
+  ready: z.int(),
+  /** For a DaemonSet or a Project, its boards, also the offline ones. */
+  desired: z.int(),
+  addresses: z.array(z.string()),
+  images: z.array(z.string()).optional(),
+  versions: z.array(runningVersionSchema).optional(),
+  /** The offline boards that have pods of it. */
+  offlineBoards: z.array(z.string()),
+});
+export type WorkloadOverview = z.infer<typeof workloadSchema>;
+
 export const overviewSchema = z.object({
-  applications: z.array(
-    z.object({
-      namespace: z.string(),
-      resource: z.string(),
-      name: z.string(),
-      /** Absent for a workload that is an application by itself. */
-      application: applicationGroupSchema.optional(),
-      verdict: verdictSchema.transform(restoreUnknownVerdict),
-      ready: z.int(),
-      desired: z.int(),
-      addresses: z.array(z.string()),
-      images: z.array(z.string()).optional(),
-      versions: z.array(runningVersionSchema).optional(),
-      /** The offline boards that have pods of it. */
-      offlineBoards: z.array(z.string()),
-    }),
-  ),
+  applications: z.array(workloadSchema),
+  projects: z.array(workloadSchema).optional(),
   attention: z.array(attentionSchema.extend({ id: z.string() })),
   /** The claims with a volume on a board's disk. */
   claims: z.array(claimSchema),
@@ -87,11 +94,12 @@ export const overviewSchema = z.object({
 export type Overview = z.infer<typeof overviewSchema>;
 
 export function overviewOfNamespace(overview: Overview, namespace: string): Overview {
-  const { applications, attention, claims, paths, bridges } = overview;
+  const { applications, projects, attention, claims, paths, bridges } = overview;
   const isOwn = (entry: { readonly namespace?: string | undefined }) => entry.namespace === namespace;
   return {
     namespace,
     applications: applications.filter(isOwn),
+    projects: projects?.filter(isOwn),
     attention: attention.filter(isOwn),
     claims: claims.filter(isOwn),
     bridges: bridges?.filter(isOwn),

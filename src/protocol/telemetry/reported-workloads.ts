@@ -7,7 +7,7 @@ import { jobResource } from "#api/kinds/batch/job.ts";
 
 /**
  * The published workload kinds, each with the resource that readers must be allowed to list. CronJobs were added later
- * and use the right for Jobs, so that older roles can still subscribe to `workloads/+/+`.
+ * and use the right for Jobs, and Projects that for DaemonSets, so that older roles can still subscribe to `workloads/+/+`.
  */
 export const reportedWorkloads = [
   { workload: daemonSetResource, right: daemonSetResource },
@@ -15,4 +15,5 @@ export const reportedWorkloads = [
   { workload: statefulSetResource, right: statefulSetResource },
   { workload: jobResource, right: jobResource },
   { workload: cronJobResource, right: jobResource },
+  { workload: { plural: "projects" }, right: daemonSetResource },
 ] as const;

@@ -38,7 +38,8 @@ export function findPodVersion(pod: Pod): PodVersion | undefined {
 }
 
 /** Lists the versions that run: the earlier ones first, by their number of boards, and then the current one. */
-export function countVersions({ pods, images, currentHash, pins, isOffline }: VersionFacts): RunningVersion[] {
+export function countVersions(facts: VersionFacts): RunningVersion[] {
+  const { pods, images } = facts;
   const countBuilds = ({ builds }: PodVersion) => builds.filter((build) => build !== "").length;
   const running = pods.flatMap((pod) => {
     const version = findPodVersion(pod);
@@ -54,25 +55,32 @@ export function countVersions({ pods, images, currentHash, pins, isOffline }: Ve
   }
   const counted = groups.map(({ version, boards }) => ({
     ...version,
-    current: currentHash === undefined || version.hash === currentHash,
-    boards: boards.size,
-    offline: Array.from(boards).filter((board) => isOffline(board)).length,
-    ...countPins(version, boards, pins),
+    ...countBoards(version.hash, boards, facts),
   }));
-  return counted
-    .map((version) => ({ name: nameVersion(version, counted, images), ...version }))
-    .sort(
-      (one, other) =>
-        Number(one.current) - Number(other.current) || other.boards - one.boards || (one.name < other.name ? -1 : 1),
-    );
+  return counted.map((version) => ({ name: nameVersion(version, counted, images), ...version })).sort(compareRunning);
 }
 
-function countPins({ hash }: PodVersion, boards: ReadonlySet<string>, pins: BoardPins = new Map()) {
+/** The earlier versions come first, by their number of boards. */
+export function compareRunning(one: RunningVersion, other: RunningVersion): number {
+  return Number(one.current) - Number(other.current) || other.boards - one.boards || (one.name < other.name ? -1 : 1);
+}
+
+/** Counts the boards that run one version. */
+export function countBoards(
+  hash: string,
+  boards: ReadonlySet<string>,
+  { currentHash, pins = new Map(), isOffline }: Omit<VersionFacts, "pods" | "images">,
+): Omit<RunningVersion, "name" | keyof PodVersion> {
   const times = Array.from(pins).flatMap(([board, pin]) =>
     boards.has(board) && pin.version === hash ? pin.since : [],
   );
   const [pinnedSince] = times.sort();
-  return pinnedSince === undefined ? {} : { pinned: times.length, pinnedSince };
+  return {
+    current: currentHash === undefined || hash === currentHash,
+    boards: boards.size,
+    offline: Array.from(boards).filter((board) => isOffline(board)).length,
+    ...(pinnedSince !== undefined && { pinned: times.length, pinnedSince }),
+  };
 }
 
 type UnnamedVersion = Omit<RunningVersion, "name">;

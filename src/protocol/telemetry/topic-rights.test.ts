@@ -22,7 +22,7 @@ describe("the rights that a filter takes", () => {
       "namespaces/shop/workloads/+/+",
       [
         ...["daemonsets.apps in shop", "deployments.apps in shop", "statefulsets.apps in shop"],
-        ...["jobs.batch in shop", "jobs.batch in shop"],
+        ...["jobs.batch in shop", "jobs.batch in shop", "daemonsets.apps in shop"],
       ],
     ],
     ["namespaces/shop/workloads/cronjobs/+", ["jobs.batch in shop"]],
@@ -40,7 +40,7 @@ describe("the rights that a filter takes", () => {
   it("of everything are those of every family", () => {
     const namespaced = [
       ...["pods", "daemonsets.apps", "deployments.apps", "statefulsets.apps", "jobs.batch", "jobs.batch"],
-      ...["persistentvolumeclaims", "jobs.batch", "events"],
+      ...["daemonsets.apps", "persistentvolumeclaims", "jobs.batch", "events"],
     ];
     expect(shown(`${root}/#`)).toEqual(["nodes", "nodes", "nodes", "nodes", ...namespaced, "nodes", "events"]);
     expect(shown(`${root}/namespaces/#`)).toEqual([...namespaced, "events"]);

@@ -32,14 +32,34 @@ export function compareVerdicts(one: Verdict, other: Verdict): number {
   return verdictStates.indexOf(one.state) - verdictStates.indexOf(other.state);
 }
 
-/** Returns the verdict on an application: the worst of its workloads'. If the others differ, it names that workload. */
-export function combineVerdicts(workloads: readonly { readonly name: string; readonly verdict: Verdict }[]): Verdict {
+interface Judged {
+  readonly resource: string;
+  readonly name: string;
+  readonly verdict: Verdict;
+}
+
+/**
+ * Returns the verdict on an application: the worst of its workloads'. If the others differ, it names that workload. It is
+ * Unknown only if no workload is known to run.
+ */
+export function combineVerdicts(workloads: readonly Judged[]): Verdict {
   const [worst, ...others] = workloads.toSorted((one, other) => compareVerdicts(one.verdict, other.verdict));
   if (worst === undefined) return { state: "Stopped" };
-  const { name, verdict } = worst;
-  if (verdict.state === "Running" || verdict.state === "Stopped")
-    return others.length === 0 ? verdict : { state: verdict.state };
+  const { resource, name, verdict } = worst;
   const isCommon = others.every((each) => verdictText(each.verdict) === verdictText(verdict));
   if (isCommon) return verdict;
+  if (verdict.state === "Running" || verdict.state === "Stopped") {
+    const counted = [worst, ...others].find((each) => countsBoards(each) && each.verdict.state === "Running");
+    return counted?.verdict ?? { state: verdict.state };
+  }
+  const known = others.find((each) => each.verdict.state === "Updating" || each.verdict.state === "Running");
+  if (verdict.state === "Unknown" && known !== undefined)
+    return { state: known.verdict.state, reason: `${name} is out of reach: ${verdict.reason}` };
+  // A Project's reason names the service itself.
+  if (resource === "projects") return verdict;
   return { ...verdict, reason: verdict.reason === undefined ? name : `${name}: ${verdict.reason}` };
+}
+
+function countsBoards({ resource }: Judged): boolean {
+  return resource === "projects" || resource === "daemonsets";
 }

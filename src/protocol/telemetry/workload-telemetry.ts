@@ -17,8 +17,19 @@ const podVersionSchema = z.object({
 });
 export type PodVersion = z.infer<typeof podVersionSchema>;
 
+const revisionNumberSchema = z.int().positive();
+
+export const revisionSchema = z.object({
+  number: revisionNumberSchema,
+  name: z.string().meta({ description: 'Such as `revision 3 "Larger buttons"`.' }),
+  description: z.string().optional().meta({ description: "The git commit, or the text of `--message`." }),
+  changed: z.array(z.string()).meta({ description: "The services that it has changed, added or removed." }),
+});
+export type RevisionTelemetry = z.infer<typeof revisionSchema>;
+
 export const runningVersionSchema = z.object({
   name: z.string().meta({ description: "Such as `kiosk:2`, with a note if only its build or its settings differ." }),
+  revision: revisionNumberSchema.optional().meta({ description: "For a Project: the number of the revision." }),
   ...podVersionSchema.shape,
   current: z.boolean().meta({ description: "Whether it is the version that the workload asks for." }),
   boards: z.int().nonnegative().meta({ description: "The number of boards that run it." }),
@@ -70,6 +81,7 @@ const boardProgressSchema = z.object({
   state: z.enum(["updated", "updating", "outdated", "offline", "failed"]).meta({
     description: "`offline`: the board is away. It is updated when it returns, and does not delay the rollout.",
   }),
+  revision: revisionNumberSchema.optional().meta({ description: "For a Project: the revision that the board runs." }),
   step: z.enum(boardStepNames).optional().meta({ description: "What the board does for the rollout." }),
   stage: z.string().optional().meta({ description: "The board's stage, once that has begun." }),
   why: z.string().optional().meta({ description: "What the board waits for, or why it has gone back." }),
@@ -93,6 +105,14 @@ const stagingSchema = z.object({
     description: "While a stage waits for a person: the value for the annotation `bramble.io/rollout-approved`.",
   }),
   paused: z.boolean().optional(),
+});
+
+const outcomeSchema = z.object({
+  result: z.enum(["Succeeded", "Stopped", "Undoing", "Undone"]),
+  id: z.string().meta({ description: "Tells this rollout from others." }),
+  revision: revisionNumberSchema.optional().meta({ description: "The revision that has failed, if that is known." }),
+  message: z.string().optional().meta({ description: "Where and why it has failed." }),
+  seen: z.boolean().meta({ description: "Whether somebody has dismissed it." }),
 });
 
 const containerUpdateSchema = z.object({
@@ -142,7 +162,12 @@ export const workloadTelemetrySchema = z.object({
   application: applicationGroupSchema
     .optional()
     .meta({ description: "The Compose project or Helm release that the workload belongs to." }),
-  verdict: verdictSchema.meta({ description: "Whether the application works." }),
+  project: z
+    .string()
+    .optional()
+    .meta({ description: "For a global Compose service: the name of its Project, whose topic has the rollout." }),
+  revision: revisionSchema.optional().meta({ description: "For a Project: the revision that the boards should get." }),
+  verdict: verdictSchema.meta({ description: "Whether it works. For a Project: whether the whole application does." }),
   desired: z.int().nonnegative().meta({ description: "The desired number of pods. For CronJobs: of running Jobs." }),
   updated: z.int().nonnegative(),
   ready: z.int().nonnegative().meta({ description: "The number of ready pods on boards that are online." }),
@@ -156,10 +181,16 @@ export const workloadTelemetrySchema = z.object({
   addresses: z.array(z.string()).optional().meta({
     description: "Where it answers outside the fleet, such as `http://192.168.1.240` or `tcp://192.168.1.11:31883`.",
   }),
-  boards: z.array(boardProgressSchema).optional().meta({ description: "The progress on each board, for DaemonSets." }),
-  staging: stagingSchema
+  boards: z
+    .array(boardProgressSchema)
     .optional()
-    .meta({ description: "For workloads with a RolloutPolicy or `bramble.io/auto-rollback`, and paused ones." }),
+    .meta({ description: "The progress on each board, for DaemonSets, and Projects with global services." }),
+  staging: stagingSchema.optional().meta({
+    description: "For Projects, workloads with a RolloutPolicy or `bramble.io/auto-rollback`, and paused ones.",
+  }),
+  outcome: outcomeSchema
+    .optional()
+    .meta({ description: "With `staging`: how the last rollout has ended. Absent while a new one is under way." }),
   updates: z.array(containerUpdateSchema).optional().meta({
     description: "[Newer images](guides/image-updates.md), for workloads with `bramble.io/updates`.",
   }),

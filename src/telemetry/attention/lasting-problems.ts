@@ -7,6 +7,7 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import type { Attention } from "#protocol/telemetry/news.ts";
+import { isFailingVerdict } from "#protocol/telemetry/verdict.ts";
 import type { Application } from "../verdicts/application.ts";
 import { podObstacle } from "../verdicts/pod-obstacle.ts";
 import type { Attentions } from "./attention-watch.ts";
@@ -85,16 +86,23 @@ export function trackProblems(
   view: TroubleView,
   monotonicMs: number,
 ): Problems {
-  const { applications, nowMs } = view;
+  const { applications, projects = [], nowMs } = view;
   const problems = new Map<string, Problem>();
   for (const [key, problem] of before ?? []) {
     const { goneMs = monotonicMs } = problem;
     if (monotonicMs - goneMs < findEndMs(key)) problems.set(key, { ...problem, goneMs });
   }
-  const byKey = new Map(applications.map((each) => [applicationKey(each.namespace, each), each]));
+  const byKey = new Map([...applications, ...projects].map((each) => [applicationKey(each.namespace, each), each]));
   const stranded = applications.filter(({ offline }) => offline.length > 0);
-  const explained = new Set(stranded.map((each) => applicationKey(each.namespace, each)));
-  for (const [key, entries] of Map.groupBy(attentions, ([id, entry]) => problemKey(id, entry))) {
+  const explained = new Set(
+    byKey
+      .entries()
+      .filter(
+        ([, { offline, verdict }]) => offline.length > 0 && (isFailingVerdict(verdict) || verdict.state === "Unknown"),
+      )
+      .map(([key]) => key),
+  );
+  for (const [key, entries] of Map.groupBy(attentions, ([id, entry]) => problemKey(id, entry, byKey))) {
     const all = entries.map(([, entry]) => entry);
     const [first] = all;
     if (first === undefined || explained.has(key)) continue;
@@ -102,7 +110,7 @@ export function trackProblems(
     const concerned = stranded.filter(({ offline }) => offline.some((node) => lost.includes(node)));
     const ageMs = before === undefined ? Math.min(Math.max(nowMs - Date.parse(first.since), 0), endMs) : 0;
     const nodes = [...new Set(all.flatMap(({ node, nodes = [] }) => node ?? nodes))];
-    const failingPods = listFailingPods(key, first, view);
+    const failingPods = listFailingPods(key, first, view, byKey.get(key));
     problems.set(key, {
       details: describeProblem(all, first, nodes.length > 0 ? nodes : listBoardsOfPods(failingPods)),
       about: [
@@ -145,22 +153,32 @@ function shortenLog(log: string): string {
   return lines.map((line) => toOneLine(line, 200)).join("\n");
 }
 
-function listFailingPods(key: string, { namespace, name }: Attention, view: TroubleView): readonly Pod[] {
+function listFailingPods(
+  key: string,
+  { namespace, name }: Attention,
+  view: TroubleView,
+  application: Application | undefined,
+): readonly Pod[] {
   const isOffline = (node: string) => view.presence(node).state === "offline";
   const isFailing = (pod: Pod) => ["failure", "unready"].includes(podObstacle(pod, isOffline, view.nowMs)?.kind ?? "");
   if (key.startsWith("pod."))
     return view.pods.filter(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
-  if (!key.startsWith("application.")) return [];
-  return view.applications.find((each) => applicationKey(each.namespace, each) === key)?.pods.filter(isFailing) ?? [];
+  return application?.pods.filter(isFailing) ?? [];
 }
 
 function listBoardsOfPods(pods: readonly Pod[]): readonly string[] {
   return [...new Set(pods.flatMap(({ spec }) => spec.nodeName ?? []))].sort();
 }
 
-/** Returns the key that groups entries into one problem: their application, except for a failed version or an approval. */
-function problemKey(id: string, { namespace, application }: Attention): string {
-  return application === undefined || /^(version|approval)\./.test(id) ? id : applicationKey(namespace, application);
+/**
+ * Returns the key that groups entries into one problem: their workload, or the Project of a global service. A failed version
+ * and an approval stay apart.
+ */
+function problemKey(id: string, { namespace, application }: Attention, all: ReadonlyMap<string, Application>): string {
+  if (application === undefined || /^(version|approval)\./.test(id)) return id;
+  const key = applicationKey(namespace, application);
+  const name = all.get(key)?.rollout.project;
+  return name === undefined ? key : applicationKey(namespace, { resource: "projects", name });
 }
 
 function applicationKey(

@@ -45,6 +45,8 @@ export interface TroubleView {
   readonly voterOnly?: readonly VoterOnlyView[];
   readonly pods: readonly Pod[];
   readonly applications: readonly Application[];
+  /** Their rollouts are those of their global services, which are among the `applications`. */
+  readonly projects?: readonly Application[];
   readonly services: readonly Service[];
   readonly volumes: readonly PersistentVolume[];
   readonly claims: readonly MeasuredClaim[];
@@ -84,7 +86,10 @@ export function planAttention(
   const found = new Findings(before, view.nowMs);
   for (const find of [findBoardProblems, findPodProblems, findWorkloadProblems, findOtherObjectProblems])
     find(view, sources, found);
-  const applications = new Map(view.applications.map((each) => [workloadKey(each.namespace, each), each]));
+  const all = [...view.applications, ...(view.projects ?? [])];
+  const applications = new Map(all.map((each) => [workloadKey(each.namespace, each), each]));
+  const projectOf = ({ namespace, rollout: { project = "" } }: Application) =>
+    applications.get(workloadKey(namespace, { resource: "projects", name: project }));
   const applicationOf = (trouble: Trouble) => {
     const { namespace, workload } = trouble;
     const named = workload ? applications.get(workloadKey(namespace, workload)) : listWithoutData(view, trouble)[0];
@@ -95,7 +100,7 @@ export function planAttention(
   ];
   const explained = new Set(found.troubles.values().flatMap((each) => (each.isPast ? [] : listAffected(each))));
   const own = view.applications.filter(isOwnApplication);
-  const failing = own.filter((each) => isFailingVerdict(each.verdict));
+  const failing = own.filter((each) => isFailingVerdict(each.verdict) && !explained.has(projectOf(each) ?? each));
   for (const each of failing.filter((each) => !explained.has(each) && each.offline.length === 0))
     found.add(`application.${workloadKey(each.namespace, each)}`, verdictTrouble(each));
 
@@ -167,9 +172,12 @@ function findPodProblems(view: TroubleView, sources: readonly TroubleSource[], f
 }
 
 function findWorkloadProblems(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
+  const findInRollout = (each: Application) =>
+    found.add(`rollout.${workloadKey(each.namespace, each)}`, rolloutTrouble(each, isOfflineIn(view)));
+  for (const project of view.projects ?? []) findInRollout(project);
   for (const application of view.applications) {
     const { namespace, name, untilMs } = application;
-    found.add(`rollout.${workloadKey(namespace, application)}`, rolloutTrouble(application, isOfflineIn(view)));
+    if (application.rollout.project === undefined) findInRollout(application);
     found.add(portTroubleId(application), portTrouble(application));
     for (const source of sources) source.findInApplication?.(found, application);
     found.add(`schedule.${namespace}.${name}`, scheduleTrouble(application));

@@ -124,6 +124,7 @@ export function rolloutTrouble(application: Application, isOffline: (node: strin
   const fault = findSuccessorFault(conditions);
   if (rollout.complete || (failed.length === 0 && !isOverdue && fault === undefined)) return undefined;
   const about = { severity: "warning", namespace, kind, name, workload: { resource, name } } as const;
+  const target = resource === "projects" ? formatCommandTarget(application) : `-n ${namespace} ${resource}/${name}`;
   if (fault !== undefined && failed.length === 0 && judged.some(({ state }) => state === "updated")) {
     const command = `bramble rollout status ${formatCommandTarget(application)}`;
     return {
@@ -134,7 +135,7 @@ export function rolloutTrouble(application: Application, isOffline: (node: strin
     };
   }
   if (fault !== undefined && failed.length === 0) {
-    const command = `bramble rollout undo -n ${namespace} ${resource}/${name}`;
+    const command = `bramble rollout undo ${target}`;
     return {
       ...about,
       title: `The update of ${formatApplication(application)} waits: ${fault.summary}`,
@@ -152,7 +153,7 @@ export function rolloutTrouble(application: Application, isOffline: (node: strin
   }
   // An undo does not help boards on which the earlier version did not work either, nor pinned ones.
   const helps = canUndo && !failing.some(({ leftBehind, step }) => leftBehind === "DidNotWork" || step === "pinned");
-  const command = `bramble ${helps ? "rollout undo" : "describe"} -n ${namespace} ${resource}/${name}`;
+  const command = `bramble ${helps ? "rollout undo" : "describe"} ${target}`;
   return {
     ...about,
     title: `The rollout of ${formatApplication(application)} is stuck${failed.length === 0 ? "" : ` on ${where}`}`,

@@ -4,22 +4,27 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { isPodFinished, isPodReady } from "#api/kinds/pod-state.ts";
 import { isConditionTrue } from "#api/meta/condition.ts";
 import { formatTime } from "#api/meta/time.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
 import { findPinOfPod, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { rolloutWaitMessage } from "#api/rules/daemon-set/boards-reached.ts";
 import { decidePlacement } from "#api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { stoppedLabel } from "#api/rules/stopped-workload.ts";
 import { findSuccessorFault } from "#api/rules/successor-wait.ts";
 import type { BoardProgress, RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import { isFailing } from "./pod-trouble.ts";
 import { imagesOf } from "./workload.ts";
 
-export interface DaemonSetView {
-  readonly set: DaemonSet;
+export interface FleetBoards {
   readonly nodes: readonly Node[];
-  /** The pods that the DaemonSet controls. */
-  readonly pods: readonly Pod[];
   readonly nowMs: number;
   isAway(node: Node): boolean;
+}
+
+export interface DaemonSetView extends FleetBoards {
+  readonly set: DaemonSet;
+  /** The pods that the DaemonSet controls. */
+  readonly pods: readonly Pod[];
 }
 
 /** The boards that should run the pod, sorted by name. */
@@ -47,6 +52,11 @@ export function daemonSetTelemetry(view: DaemonSetView, targets: TargetBoards = 
   };
 }
 
+/** Whether a person has stopped the DaemonSet. */
+export function isStoppedSet(set: DaemonSet): boolean {
+  return hasStopOrder(set) || set.spec.template.spec.nodeSelector?.[stoppedLabel] !== undefined;
+}
+
 /** Leaves out the boards that did not work before the update either, unless there are no others. */
 export function withoutBrokenBoards(boards: readonly BoardProgress[]): readonly BoardProgress[] {
   const others = boards.filter(({ leftBehind }) => leftBehind !== "DidNotWork");
@@ -67,7 +77,8 @@ function boardProgress({ set, nodes, pods, isAway }: DaemonSetView, targets: Tar
   return targets.map((step) => {
     const own = byBoard.get(step.node) ?? [];
     const [pin] = own.flatMap((pod) => findPinOfPod(pins, pod) ?? []);
-    return { ...step, state: rolloutState(own, pin?.version ?? hash, away.has(step.node), isAwaited) };
+    const state = rolloutState(own, pin?.version ?? hash, away.has(step.node), isAwaited);
+    return { ...step, state: state === "updated" && step.step === "owed" ? "offline" : state };
   });
 }
 

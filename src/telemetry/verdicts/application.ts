@@ -1,4 +1,4 @@
-/** A workload with its verdict, and the facts behind the verdict. */
+/** A workload or a Project with its verdict, and the facts behind the verdict. */
 
 import { quote } from "shlex";
 import type { SkippedRuns } from "#api/kinds/batch/cron-job.ts";
@@ -7,7 +7,7 @@ import type { Service } from "#api/kinds/service.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { nameWorkload } from "#api/rules/applications/application-name.ts";
 import { matchesLabelSelector } from "#api/selectors/label-selector.ts";
-import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
+import type { RolloutTelemetry, RunningVersion } from "#protocol/telemetry/workload-telemetry.ts";
 import type { FailedRun } from "./failed-run.ts";
 import type { Judgement } from "./judge.ts";
 
@@ -23,6 +23,10 @@ export interface Application extends Judgement {
   readonly pods: readonly Pod[];
   /** The labels of the workload's pod template. */
   readonly podLabels: Readonly<Record<string, string>>;
+  /** Only for a Project: its global services. */
+  readonly services?: readonly PodGroup[] | undefined;
+  /** Only for a Project: the revisions that its boards run. */
+  readonly versions?: RunningVersion[] | undefined;
   /** Whether there is an earlier revision to return to. */
   readonly canUndo: boolean;
   /** The workload's conditions. Those of a Deployment show when its rollout makes no progress. */
@@ -35,6 +39,8 @@ export interface Application extends Judgement {
   readonly failedRun?: FailedRun | undefined;
   readonly skippedRuns?: SkippedRuns | undefined;
 }
+
+export type PodGroup = Pick<Application, "podLabels" | "pods">;
 
 /** Whether the workload counts as an application. A CronJob's Job does not: it is only one run of the CronJob. */
 export function isOwnApplication({ rollout }: Pick<Application, "rollout">): boolean {

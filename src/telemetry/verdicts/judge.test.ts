@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { boardRestartsCondition } from "#api/kinds/pod-disruption.ts";
 import { formatTime } from "#api/meta/time.ts";
-import { verdictText } from "#protocol/telemetry/verdict.ts";
+import { combineVerdicts, verdictText } from "#protocol/telemetry/verdict.ts";
 import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import { makePod } from "#test/support/client/objects.ts";
 import { type JudgedWorkload, judgeWorkload } from "./judge.ts";
@@ -13,6 +13,8 @@ const waiting = (reason: string) => ({ waiting: { reason } });
 const ended = (reason: string, ranSeconds = 1) => ({
   terminated: { exitCode: 1, reason, startedAt: ago(100 + ranSeconds), finishedAt: ago(100) },
 });
+
+const completed = { terminated: { exitCode: 0, reason: "Completed" } };
 
 interface PodFacts {
   readonly node?: string;
@@ -58,6 +60,7 @@ function judged(
     { resource: "deployments", pods, rollout: { ...figures, ...rollout }, ...rest },
     (node) => node.startsWith("shed"),
     nowMs,
+    (node) => (node.startsWith("shed-away") ? { since: ago(60), reason: "the site shed is away" } : undefined),
   );
 }
 const onBoards = (...nodes: string[]) => ({ boards: nodes.map((node) => ({ node, state: "updated" as const })) });
@@ -75,7 +78,18 @@ describe("the verdict", () => {
     ["Down: shed is offline", [pod({ node: "shed" })]],
     ["Degraded: shed is offline", [pod(), pod({ node: "shed" })], { desired: 2 }],
     ["Down: shed is offline", [pod({ node: "shed" }), unscheduled(60)]],
-    ["Degraded: shed-1 and shed-2 are offline", [pod()], onBoards("hall", "shed-1", "shed-2")],
+    ["Running: on 1 of 3 boards; 2 are offline", [pod()], onBoards("hall", "shed-1", "shed-2")],
+    [
+      "Running: on 1 of 2 boards; shed is offline; its rollout is paused",
+      [pod()],
+      { ...onBoards("hall", "shed"), complete: false, staging: { phase: "Progressing", paused: true } },
+    ],
+    ["Updating: starting", [pod({ ready: -100, state: running(100) })], onBoards("hall", "shed")],
+    ["Down: it keeps crashing", [crashing], onBoards("hall", "shed")],
+    ["Down: shed-1 and shed-2 are offline", [], onBoards("shed-1", "shed-2")],
+    ["Stopped: completed", [pod({ state: completed })]],
+    ["Running", [pod({ state: completed }), pod({ node: "loft" })], onBoards("hall", "loft")],
+    ["Down: it has ended with status 1", [pod({ ready: -100, state: ended("Error") })]],
     ["Down: it keeps crashing", [crashing]],
     ["Degraded: it keeps crashing", [pod(), crashing], { complete: false }],
     [
@@ -111,6 +125,27 @@ describe("the verdict", () => {
     ["Stopped: suspended", [], { suspended: true }, { resource: "cronjobs" }],
   ])("is %s (%#)", (text, ...facts) => {
     expect(verdictText(judged(...facts).verdict)).toBe(text);
+  });
+
+  it("is Unknown only if no board reports", () => {
+    const away = pod({ node: "shed-away" });
+    expect(judged([away], onBoards("shed-away")).verdict.state).toBe("Unknown");
+    expect(judged([pod(), away], onBoards("hall", "shed-away"))).toMatchObject({
+      verdict: { state: "Running", reason: "on 1 of 2 boards; shed-away is offline" },
+      isOutOfReach: true,
+    });
+    const reason = "1 of 2 ready; the site shed is away";
+    expect(judged([pod(), away], { desired: 2 }).verdict).toEqual({ state: "Running", reason });
+    const services = [[away], [pod()]].map((pods, index) => ({
+      resource: "deployments",
+      name: `s${index}`,
+      ...judged(pods),
+    }));
+    expect(verdictText(combineVerdicts(services))).toBe("Running: s0 is out of reach: the site shed is away");
+  });
+
+  it("does not count a service that has ended as running", () => {
+    expect(judged([pod({ state: completed })]).running).toBe(0);
   });
 
   it("is Running once a lost board's pod is replaced, and counts only the new one", () => {

@@ -35,6 +35,8 @@ const failureWords: Readonly<Record<string, string>> = {
 const unscheduledMs = 10_000;
 /** How long a pod may wait for a path before that counts, since a booting board may be about to create it. */
 const missingPathMs = 10_000;
+/** How long a container may have ended before that counts, since it may be about to start again. */
+const endedMs = 10_000;
 /** The time for a started program to become ready. A startup probe allows more. */
 const warmUpMs = 2 * 60_000;
 /** How long a pod may take to start, allowing for a large image over a slow link. */
@@ -93,6 +95,11 @@ function pendingObstacleOf(pod: Pod): { readonly obstacle: Obstacle; readonly fr
   if (path !== undefined) {
     const words = `it waits for ${toOneLine(path, 200)} on ${spec.nodeName}`;
     return { obstacle: { kind: "unready", words }, fromMs: unreadyMs + missingPathMs };
+  }
+  const end = containers.find(({ state, ready }) => !ready && state.terminated)?.state.terminated;
+  if (end !== undefined) {
+    const words = `it has ended with status ${end.exitCode}`;
+    return { obstacle: { kind: "unready", words }, fromMs: parseTimeOrZero(end.finishedAt) + endedMs };
   }
   if (containers.length === 0 || containers.some(({ state, started }) => !state.running || started === false))
     return { obstacle: { kind: "unready", words: "it does not start" }, fromMs: unreadyMs + startingMs };

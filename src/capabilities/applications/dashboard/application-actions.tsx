@@ -1,4 +1,5 @@
 /** Edit, Restart, Stop, Start, Undo, Back up and Delete. The operations are those of the commands. */
+
 import { groupOf } from "#api/api-path.ts";
 import type { Action, KubeApi } from "#dashboard/link/kube-api.ts";
 import { ActionButton, type Task, useIsAllowed } from "#dashboard/parts/actions.tsx";
@@ -10,6 +11,7 @@ import { hrefOf } from "#dashboard/routes.ts";
 import { type ApplicationState, routeToApplication } from "#dashboard/state/applications.ts";
 import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { isRollingOut } from "#dashboard/state/workload-progress.ts";
+import { listCounted } from "#protocol/telemetry/describe-versions.ts";
 import { planDeletionTask } from "./deletion-task.tsx";
 import { planBackup, planRestart, planStart, planStop, planUndoTask } from "./steering-tasks.tsx";
 import { readSubject, type Subject } from "./subject.ts";
@@ -40,6 +42,8 @@ function Buttons({ application, whole, lead }: ApplicationActionsProps & { reado
   const lasting = workloads.filter((each) => lastingResources.has(each.resource));
   const stopped = lasting.filter(({ verdict }) => verdict.state === "Stopped");
   const isRunning = stopped.length < lasting.length;
+  // A script that has completed beside running services is no reason to offer Start.
+  const canStart = stopped.some(({ verdict, desired }) => !isRunning || verdict.reason === undefined || desired === 0);
   const stopField = resource === "daemonsets" ? "spec.template" : "spec.replicas";
   const isAlone = workloads.length === 1;
   return (
@@ -47,12 +51,10 @@ function Buttons({ application, whole, lead }: ApplicationActionsProps & { reado
       {!isOwned && lead.owner === undefined ? <FormLink lead={lead} /> : isAlone && <EditLink place={lead} />}
       {isRunning && <ActionButton label="Restart" action={may("patch")} plan={plan(planRestart)} />}
       {isRunning && <ActionButton label="Stop" action={may("patch")} changedField={stopField} plan={plan(planStop)} />}
-      {stopped.length > 0 && (
-        <ActionButton label="Start" action={may("patch")} changedField={stopField} plan={plan(planStart)} />
-      )}
-      {isOwnWhole && (lasting.length > 0 || application.type === "compose") && !workloads.some(isRollingOut) && (
-        <UndoButton application={application} lead={lead} />
-      )}
+      {canStart && <ActionButton label="Start" action={may("patch")} changedField={stopField} plan={plan(planStart)} />}
+      {isOwnWhole &&
+        (lasting.length > 0 || application.type === "compose") &&
+        !listCounted(application).some(isRollingOut) && <UndoButton application={application} lead={lead} />}
       {whole === undefined && hasData && <ActionButton label="Back up" action={backupRight} plan={plan(planBackup)} />}
       {isOwnWhole && <ActionButton label="Delete" isDestructive action={may("delete")} plan={plan(planDeletionTask)} />}
       {!isOwnWhole && isAlone && (isOwned || lead.owner !== undefined) && <DeleteWorkload lead={lead} whole={whole} />}
@@ -62,7 +64,7 @@ function Buttons({ application, whole, lead }: ApplicationActionsProps & { reado
 
 /** Undo, in the card of a rollout. The buttons beside the verdict leave it out meanwhile. */
 export function RolloutUndo({ application }: { readonly application: ApplicationState }) {
-  const lead = application.workloads.find(isRollingOut);
+  const lead = application.workloads.find(isRollingOut) ?? application.workloads[0];
   return lead === undefined || application.type === "helm" ? null : (
     <UndoButton application={application} lead={lead} />
   );

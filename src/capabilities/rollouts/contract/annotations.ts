@@ -17,6 +17,9 @@ export const pausedAnnotation = "bramble.io/rollout-paused";
 /** The user's approval of a stage. Its value is the `status.approval` of the workload's RolloutState. */
 export const approvedAnnotation = "bramble.io/rollout-approved";
 
+/** Set by the dashboard when somebody dismisses the notice of a rollout that has succeeded: that rollout's id. */
+export const seenAnnotation = "bramble.io/rollout-seen";
+
 /** Set by the fleet while a workload's pods run other values than its ConfigMaps and Secrets have: which, and why. */
 export const valuesDifferAnnotation = "bramble.io/values-differ";
 

@@ -83,6 +83,9 @@ export function boardSteps({ set, nodes, pods, status, events = [], isAway }: St
         if (!isAway(node)) return { node: name, ...stepOfNewPod(restored[0], events) };
       }
       if (current !== undefined && hasReadyContainers(current)) {
+        // The board has not been heard since the undo, so nobody knows that it is well.
+        if (isAway(node) && (known?.phase === "Undone" || known?.undoing !== undefined))
+          return { node: name, step: "owed", why: "it ran this version when last seen" };
         const why = findDoubt(current, hasStages);
         return why === undefined ? { node: name, step: "done" } : { node: name, step: "switching", why };
       }

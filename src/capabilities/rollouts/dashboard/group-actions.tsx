@@ -1,8 +1,10 @@
 /** The buttons that pin boards and give them a value. Their forms are large, and are loaded when one is pressed. */
+
 import { buildPatchAction } from "#dashboard/link/change-workload.ts";
 import { GroupAction } from "#dashboard/parts/group-action.tsx";
 import { onDemand } from "#dashboard/parts/on-demand.tsx";
 import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
+import { nameSteered } from "./name-steered.ts";
 
 const PinForm = onDemand(() => import("./pins/pin-form.tsx").then((code) => code.PinForm));
 const UnpinForm = onDemand(() => import("./pins/pin-form.tsx").then((code) => code.UnpinForm));
@@ -26,7 +28,7 @@ export function GroupActions({ boards }: { readonly boards: readonly string[] })
 }
 
 export function BoardPin({ node, workload }: { readonly node: string; readonly workload: WorkloadState }) {
-  if (workload.resource !== "daemonsets") return null;
+  if (workload.boards === undefined) return null;
   const isPinned = workload.boards?.some((board) => board.node === node && board.pinnedSince !== undefined) === true;
   const verb = isPinned ? "Unpin" : "Pin";
   const Form = isPinned ? UnpinForm : PinForm;
@@ -34,7 +36,7 @@ export function BoardPin({ node, workload }: { readonly node: string; readonly w
     <GroupAction
       key={verb}
       label={verb}
-      spokenLabel={`${verb} ${workload.name}`}
+      spokenLabel={`${verb} ${nameSteered(workload)}`}
       verb={verb}
       needs={[buildPatchAction(workload)]}
       boards={[node]}

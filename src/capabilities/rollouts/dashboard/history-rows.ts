@@ -7,6 +7,7 @@ import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import type { Tone } from "#dashboard/state/tone.ts";
 import { type LoggedEntry, readHistory } from "../contract/history/read-history.ts";
 import type { Fate } from "../contract/history/revision-history.ts";
+import { nameSteered } from "./name-steered.ts";
 
 export interface HistoryRow extends Pick<LoggedEntry, "revision" | "time" | "fate" | "failure" | "log"> {
   readonly tone: Tone;
@@ -27,7 +28,7 @@ const tones: Partial<Record<Fate, Tone>> = { running: "good", waiting: "busy", a
 export async function readHistoryRows(api: KubeApi, workload: WorkloadState): Promise<readonly HistoryRow[]> {
   const object = await readObject(api.send, apiPath(workload));
   const { revisions, entries } = await readHistory(api.send, object, workload.staging);
-  const rows = entries.map((entry, index) => buildRow(workload.name, entry, revisions[index]?.data));
+  const rows = entries.map((entry, index) => buildRow(nameSteered(workload), entry, revisions[index]?.data));
   return rows.toReversed();
 }
 

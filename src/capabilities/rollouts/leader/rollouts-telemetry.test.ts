@@ -23,7 +23,7 @@ it("names the stages that have begun, and the stage of each of their boards", as
     const set = await client.get(daemonSetResource, web);
     const { items: nodes } = await client.list(nodeResource);
     const steps = telemetry.boardSteps?.({ set, nodes, pods: await fleet.pods(), nowMs: 0, isAway: () => false });
-    return { stages: telemetry.staging?.(set)?.stages, boards: steps?.map(({ stage }) => stage) };
+    return { stages: telemetry.rolloutFields?.(set).staging?.stages, boards: steps?.map(({ stage }) => stage) };
   };
   const canary = { name: "canary", nodeSelector: { matchLabels: { ring: "canary" } }, waitSeconds: 1 };
   await fleet.setPolicy({ stages: [canary, { name: "rest", approval: true }] });

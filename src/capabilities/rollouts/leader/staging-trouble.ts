@@ -7,7 +7,7 @@ import { blamesRestoredVersion, describeFailure, findMainFailure } from "../cont
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 
 export function findRolloutTrouble(application: Application, staging: RolloutStatus): Trouble | undefined {
-  const { namespace, resource, kind, name, verdict, offline, pods } = application;
+  const { namespace, resource, kind, name, verdict, offline, pods, rollout } = application;
   const { phase, message = "", needsAttention, good, undoing } = staging;
   const shown = formatApplication(application);
   const about = { severity: "warning", namespace, kind, name, workload: { resource, name }, isPast: true } as const;
@@ -28,7 +28,8 @@ export function findRolloutTrouble(application: Application, staging: RolloutSta
   const { node, log } = failure;
   const unready = pods.filter((pod) => !isPodReady(pod));
   const hasOwnProblem =
-    verdict.state === "Down" || (verdict.state === "Degraded" && blamesRestoredVersion(kind, staging, unready));
+    verdict.state === "Down" ||
+    (verdict.state === "Degraded" && blamesRestoredVersion(rollout.boards ? "DaemonSet" : kind, staging, unready));
   // The pods run the restored version, so the undone one's log would point to the wrong cause of their problem.
   if (phase === "Undone" && offline.length === 0 && hasOwnProblem)
     return {

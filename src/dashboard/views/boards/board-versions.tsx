@@ -3,7 +3,7 @@ import { type BoardVersion, sortNotableFirst } from "#protocol/telemetry/board-v
 import { Sections } from "../../extension.tsx";
 import { ApplicationLink } from "../../parts/application-link.tsx";
 import { Age } from "../../parts/figures.tsx";
-import { workloads } from "../../store.ts";
+import { workloadsAndProjects } from "../../store.ts";
 import { listedBoards } from "./listed-boards.ts";
 
 export function BoardVersions({ node }: { readonly node: string }) {
@@ -16,7 +16,7 @@ export function BoardVersions({ node }: { readonly node: string }) {
         {sortNotableFirst(row.versions).map((version) => {
           const place = version.workload;
           const key = `${place?.namespace}/${place?.resource}/${place?.name}`;
-          const workload = workloads.value.get(key);
+          const workload = workloadsAndProjects.value.get(key);
           return (
             <li key={`${key} ${version.name}`}>
               <span>{place === undefined ? "Bramble" : <ApplicationLink place={place} />}</span>

@@ -3,9 +3,11 @@ import { computed, signal } from "@preact/signals";
 import { listBoardVersions } from "#protocol/telemetry/board-versions.ts";
 import type { BoardsQuery } from "../../routes.ts";
 import { type BoardRow, buildBoardRows } from "../../state/board-rows.ts";
-import { boardsByName, currentMoment, pods, workloads } from "../../store.ts";
+import { boardsByName, currentMoment, pods, workloadsAndProjects } from "../../store.ts";
 
-const versionsByBoard = computed(() => listBoardVersions(workloads.value.values(), pods.value.values()));
+const versionsByBoard = computed(() =>
+  listBoardVersions([...workloadsAndProjects.value.values()], pods.value.values()),
+);
 
 let lastRows: readonly BoardRow[] = [];
 

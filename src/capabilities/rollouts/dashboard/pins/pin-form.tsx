@@ -14,9 +14,9 @@ import type { GroupFormProps } from "#dashboard/parts/group-action.tsx";
 import { useAnswer } from "#dashboard/parts/use-answer.tsx";
 import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { formatCount, startSentence } from "#dashboard/state/format-values.ts";
-import { workloads } from "#dashboard/store.ts";
+import { workloadsAndProjects } from "#dashboard/store.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
-import { nameImages } from "#protocol/telemetry/describe-versions.ts";
+import { nameImages, nameRevision } from "#protocol/telemetry/describe-versions.ts";
 import {
   chooseRevisions,
   findRevisionOfVersion,
@@ -25,6 +25,7 @@ import {
 } from "../../contract/pins/choose-revisions.ts";
 import { listPinWarnings } from "../../contract/pins/pin-warnings.ts";
 import { readPinFacts, writePins } from "../../contract/pins/write-pins.ts";
+import type { RevisionRecord } from "../../contract/projects/revisions.ts";
 import { WorkloadChoice } from "../workload-choice.tsx";
 
 interface PinFormProps extends GroupFormProps {
@@ -40,13 +41,18 @@ const namesMax = 8;
 export function PinForm({ only, ...props }: PinFormProps) {
   if (only !== undefined) return <PinFields {...props} workload={only} />;
   const ticked = new Set(props.boards);
-  const offered = [...workloads.value.values()].filter(({ boards }) => boards?.some(({ node }) => ticked.has(node)));
+  const offered = listPinnable().filter(({ boards }) => boards?.some(({ node }) => ticked.has(node)));
   const nothing = "Only an application with a pod on each of its boards can be pinned, and these boards run none.";
   return (
     <WorkloadChoice offered={offered} nothing={nothing} onClose={props.onClose}>
       {(workload) => <PinFields key={workload.key} {...props} workload={workload} />}
     </WorkloadChoice>
   );
+}
+
+/** A global service is pinned with its Project. */
+function listPinnable(): readonly WorkloadState[] {
+  return [...workloadsAndProjects.value.values()].filter(({ project }) => project === undefined);
 }
 
 function PinFields({ workload, boards, onClose }: FieldsProps) {
@@ -62,8 +68,8 @@ function PinFields({ workload, boards, onClose }: FieldsProps) {
   const options = [
     { value: "", words: boards.length === 1 ? "The one that it runs now" : "The one that each board runs now" },
     ...revisions
-      .filter((revision) => !isStoppedRevision(revision))
-      .map((revision) => ({ value: versionOfRevision(revision), words: nameRevision(revision) }))
+      .filter((each) => !isStoppedRevision(each) && each === findRevisionOfVersion(revisions, versionOfRevision(each)))
+      .map((revision) => ({ value: versionOfRevision(revision), words: describeRevision(revision, workload) }))
       .reverse(),
   ];
   const versions = new Map(Array.from(chosen, ([board, revision]) => [board, versionOfRevision(revision)]));
@@ -89,7 +95,7 @@ function PinFields({ workload, boards, onClose }: FieldsProps) {
           ([revision, some]) =>
             revision && (
               <li key={revision.uid}>
-                {nameRevision(revision)} on{" "}
+                {describeRevision(revision, workload)} on{" "}
                 {some.length > namesMax ? formatCount(some.length, "board") : some.join(", ")}
               </li>
             ),
@@ -108,8 +114,11 @@ function PinFields({ workload, boards, onClose }: FieldsProps) {
   );
 }
 
-function nameRevision({ revision, template }: WorkloadRevision): string {
-  return `${nameImages(template.spec.containers.map(({ image = "" }) => image))} (revision ${revision})`;
+function describeRevision({ revision, data, template }: WorkloadRevision, { resource }: WorkloadState): string {
+  const images = template.spec.containers.map(({ image = "" }) => image);
+  return resource === "projects"
+    ? nameRevision(revision, (data as RevisionRecord).applied.description, images)
+    : `${nameImages(images)} (revision ${revision})`;
 }
 
 async function readFacts(api: KubeApi, workload: WorkloadState, names: readonly string[]) {
@@ -126,7 +135,7 @@ async function readFacts(api: KubeApi, workload: WorkloadState, names: readonly 
 
 export function UnpinForm({ only, ...props }: PinFormProps) {
   if (only !== undefined) return <UnpinFields {...props} workload={only} />;
-  const offered = [...workloads.value.values()].filter((workload) => listPinned(workload, props.boards).length > 0);
+  const offered = listPinnable().filter((workload) => listPinned(workload, props.boards).length > 0);
   return (
     <WorkloadChoice offered={offered} nothing="None of these boards is pinned." onClose={props.onClose}>
       {(workload) => <UnpinFields key={workload.key} {...props} workload={workload} />}
@@ -147,8 +156,8 @@ function UnpinFields({ workload, boards, onClose }: FieldsProps) {
       done={`${nameOnPage(workload)} is unpinned on ${formatCount(pinned.length, "board")}.`}
     >
       <p>
-        {formatBoardNames(pinned)} will get {nameImages(workload.images)}, following the application's rules for
-        rollouts.
+        {formatBoardNames(pinned)} will get {workload.revision?.name ?? nameImages(workload.images)}, following the
+        application's rules for rollouts.
       </p>
       {isAllowed === false && <p class="notice tone-quiet">{notAllowed}</p>}
     </GroupForm>

@@ -43,9 +43,9 @@ const troubles: readonly State[] = ["failed", "gone back", "left behind"];
 const earlierColours = 3;
 const markLengthMax = 8;
 
-/** Marks the versions by their tags if these are short and differ, and otherwise as new and old. */
+/** Marks the versions by the numbers of their revisions, or by their tags if these are short and differ, and otherwise as new and old. */
 export function markVersions(versions: readonly RunningVersion[]): readonly MarkedVersion[] {
-  const tags = versions.map(({ name }) => /^[^: ]+:(\S+)$/.exec(name)?.[1] ?? "");
+  const tags = versions.map(({ name, revision }) => revision?.toString() ?? /^[^: ]+:(\S+)$/.exec(name)?.[1] ?? "");
   const hasTags = new Set(tags).size === tags.length && tags.every((tag) => tag && tag.length <= markLengthMax);
   return versions.map((version, index) => {
     const alike = versions.filter(({ current }) => current === version.current);
@@ -66,8 +66,13 @@ export function arrangeBoards(
   const versions = markVersions(workload.versions ?? []);
   const podsOn = Map.groupBy(pods, ({ node }) => node);
   // The current version is the last, and counts on a board that has two.
+  const revisionOn = new Map(workload.boards?.map(({ node, revision }) => [node, revision]));
   const findVersion = (node: string) =>
-    versions.findLast((each) => podsOn.get(node)?.some(({ version }) => version && isOfVersion(version, each)));
+    versions.findLast((each) =>
+      each.revision === undefined
+        ? podsOn.get(node)?.some(({ version }) => version && isOfVersion(version, each))
+        : each.revision === revisionOn.get(node),
+    );
   const boards = workload.boards ?? deriveProgress(podsOn, findVersion);
   const section = (heading: string, members: readonly BoardProgress[]): Section => ({
     heading,
@@ -162,7 +167,7 @@ function explain({ why, step, pinnedSince }: BoardProgress, state: State, nowMs:
     const age = `${state === "pinned" ? "" : "pinned "}for ${formatAge(nowMs - Date.parse(pinnedSince))}`;
     return why === undefined ? age : `${age}; ${why}`;
   }
-  if (state === "offline") return "updated when back";
+  if (state === "offline") return why ?? "updated when back";
   if (step === "owed") return why ?? "it is offline";
   return why;
 }

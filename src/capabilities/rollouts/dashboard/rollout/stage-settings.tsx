@@ -17,6 +17,7 @@ import { boardsByName } from "#dashboard/store.ts";
 import { FieldError } from "#lib/errors.ts";
 import { policyAnnotation } from "../../contract/annotations.ts";
 import { gradualPolicyName, resolvePolicy } from "../../contract/gradual-policy.ts";
+import { nameSteered } from "../name-steered.ts";
 import type { Staging } from "./read-staging.ts";
 import { describeStages, emptyStageRow, readSelector, type StageRow, toStage, toStageRow } from "./stage-rows.ts";
 
@@ -47,7 +48,7 @@ interface StageSettingsProps {
 export function StageSettings(props: StageSettingsProps) {
   const { workload, settings } = props;
   const { policyName, stages } = settings;
-  const initial: StagesDraft = { choice: "", newName: workload.name, stages: [] };
+  const initial: StagesDraft = { choice: "", newName: nameSteered(workload), stages: [] };
   const draft = useDraft(`stages ${workload.uid}`, initial, ["choice", "newName", "stages"]);
   const mayChange = useIsAllowed(buildPatchAction(workload)) === true;
   const policyWords = stages.length > 0 ? describeStages(stages) : `those of the policy ${policyName}`;
@@ -61,7 +62,7 @@ export function StageSettings(props: StageSettingsProps) {
           <button
             type="button"
             class="button small"
-            aria-label={`Change the stages of ${workload.name}`}
+            aria-label={`Change the stages of ${nameSteered(workload)}`}
             onClick={() => draft.set(choosePolicy(settings, policyName ?? noPolicy))}
           >
             Change
@@ -91,14 +92,14 @@ function StagesForm({ workload, settings, draft, onChanged }: StageSettingsProps
     ...(mayWritePolicies ? [{ value: newPolicy, words: "New stages…" }] : []),
   ];
   return (
-    <OpenedForm title={`Change the stages of ${workload.name}`}>
+    <OpenedForm title={`Change the stages of ${nameSteered(workload)}`}>
       <ChangeForm
         verb="Save"
         needs={[buildPatchAction(workload)]}
         draft={draft}
         plan={() => planStages(settings.workload, draft.value, isEditable)}
         planKey={String(isEditable)}
-        done={`The stages of ${workload.name} are saved.`}
+        done={`The stages of ${nameSteered(workload)} are saved.`}
         then={onChanged}
         onCancel={draft.clear}
       >

@@ -7,10 +7,12 @@ import { buildPatchAction } from "#dashboard/link/change-workload.ts";
 import { ActionButton } from "#dashboard/parts/actions.tsx";
 import { useAnswer } from "#dashboard/parts/use-answer.tsx";
 import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
-import { isFreshlyUndone, isRollingOut } from "#dashboard/state/workload-progress.ts";
+import { isRollingOut } from "#dashboard/state/workload-progress.ts";
 import { session } from "#dashboard/store.ts";
+import { nameImages } from "#protocol/telemetry/describe-versions.ts";
 import { valuesDifferAnnotation } from "../../contract/annotations.ts";
-import { approvalPatch, pausePatch } from "../../contract/patches.ts";
+import { approvalPatch, pausePatch, seenPatch } from "../../contract/patches.ts";
+import { nameSteered } from "../name-steered.ts";
 import { BoardTiles } from "./board-tiles.tsx";
 import { readStaging } from "./read-staging.ts";
 import { StageSettings } from "./stage-settings.tsx";
@@ -31,6 +33,7 @@ export function WorkloadRollout({ workload, buttons }: WorkloadRolloutProps) {
   return (
     <>
       <Message workload={workload} />
+      <Revision workload={workload} />
       {valuesDiffer !== undefined && <p class="notice tone-warning">{valuesDiffer}</p>}
       <div class="actions">
         <Steering workload={workload} />
@@ -44,20 +47,56 @@ export function WorkloadRollout({ workload, buttons }: WorkloadRolloutProps) {
   );
 }
 
+/** How the last rollout has ended, or else what this one waits for. */
 function Message({ workload }: { readonly workload: WorkloadState }) {
-  const { phase, message } = workload.staging ?? {};
-  if (message === undefined) return null;
-  const hasFailed = phase === "Stopped" || isFreshlyUndone(workload);
+  const { outcome, staging, revision, images } = workload;
   const earlier = "An earlier update was undone, and no longer runs. Its failure is under History, in Revisions.";
+  if (outcome === undefined || outcome.seen) {
+    const text = outcome?.result === "Undone" ? earlier : staging?.message && describeWait(staging.message);
+    return text ? (
+      <p class="notice tone-quiet" role="status">
+        {text}
+      </p>
+    ) : null;
+  }
+  const { result, message } = outcome;
+  const hasEnded = result === "Succeeded" || result === "Undone";
   return (
-    <p class={`notice tone-${hasFailed ? "bad" : "quiet"}`} role="status">
-      {hasFailed ? `${phase}: ${message}` : phase === "Undone" ? earlier : describeWait(message)}
+    <div class={`notice outcome tone-${result === "Succeeded" ? "good" : "bad"}`}>
+      <p role="status">
+        {result === "Succeeded"
+          ? `The rollout of ${revision?.name ?? nameImages(images)} has succeeded.`
+          : `${result === "Undoing" ? "Being undone" : result}: ${message}`}
+      </p>
+      {hasEnded && (
+        <ActionButton
+          label="Dismiss"
+          action={buildPatchAction(workload)}
+          run={async () => session.value?.api.mergePatch(apiPath(workload), seenPatch(outcome))}
+          done="The notice is dismissed for all users."
+        />
+      )}
+    </div>
+  );
+}
+
+function Revision({ workload: { revision, outcome } }: { readonly workload: WorkloadState }) {
+  if (revision === undefined) return null;
+  const isRestored = outcome?.result === "Undoing" || (outcome?.result === "Undone" && !outcome.seen);
+  return (
+    <p class="revision">
+      <strong>
+        {isRestored ? "Back to revision" : "Revision"} {revision.number}
+      </strong>{" "}
+      {revision.description}{" "}
+      {!isRestored && revision.changed.length > 0 && <span class="quiet">changed {revision.changed.join(", ")}</span>}
     </p>
   );
 }
 
 function Steering({ workload }: { readonly workload: WorkloadState }) {
-  const { resource, name, staging, suspended } = workload;
+  const { resource, staging, suspended } = workload;
+  const name = nameSteered(workload);
   const approval = staging?.approval;
   const isPaused = suspended === true || staging?.paused === true;
   const isActive = isRollingOut(workload);

@@ -32,7 +32,8 @@ export const awayTelemetry: TelemetryExtension = ({ ownBoard, informers }) => {
           { since: formatTime(absence.sinceMs), reason: describeAbsence(board, absence) },
         ]),
       ),
-    findInFleet: (found, view) => mergeSiteTroubles(found, planFor(view), view.applications),
+    findInFleet: (found, view) =>
+      mergeSiteTroubles(found, planFor(view), [...view.applications, ...(view.projects ?? [])]),
     overviewFields(view, applications) {
       const plan = planFor(view);
       return { sites: plan.sites.map((site) => describeSite(site, plan, { view, applications, findStandby })) };

@@ -13,7 +13,7 @@ const noticeMsMax = 30_000;
 type TroubleEntry = readonly [id: string, trouble: Trouble];
 
 export function mergeSiteTroubles(found: Findings, plan: SitesPlan, applications: readonly Application[]): void {
-  const unknown = applications.filter(({ verdict }) => verdict.state === "Unknown");
+  const unknown = applications.filter(({ isOutOfReach }) => isOutOfReach);
   const critical = new Set<string>();
   const unmerged = new Map(found.troubles);
   for (const [id, trouble] of found.troubles) {
@@ -45,7 +45,7 @@ function isOfflineTrouble(id: string, { node = "" }: Trouble): boolean {
   return id === offlineTroubleId(node);
 }
 
-/** Lists the boards whose absence would explain the problem. `unknown` are the applications with that verdict. */
+/** Lists the boards whose absence would explain the problem. `unknown` are the applications with boards out of reach. */
 function listCausingBoards(id: string, trouble: Trouble, unknown: readonly Application[]): readonly string[] {
   const { node = "", namespace, workload, causedBy, isPast } = trouble;
   if (isOfflineTrouble(id, trouble)) return [node];
