@@ -1,27 +1,16 @@
-import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
 import type { Node } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { Service } from "#api/kinds/service.ts";
-import type { SuccessorWait } from "#api/rules/successor-wait.ts";
-import type { Watch } from "#client/define-controller.ts";
+import type { Controller } from "#client/controller.ts";
+import type { BoardTurns } from "./daemon-set/board-turns.ts";
 import type { PodCreator } from "./pod-writer.ts";
 import type { UpdateGates } from "./update-gates.ts";
-
-/** Orders the updates of DaemonSets that depend on one another, board by board. */
-export interface UpdateOrder {
-  /**
-   * Returns a function that says why a board's next pod would lack another DaemonSet's. Make one for each plan. With a
-   * fault, the board passes its turn on.
-   */
-  waitsOf(set: DaemonSet): (board: string) => SuccessorWait | undefined;
-  /** They wake the DaemonSets whose waits may have changed. */
-  readonly watches: readonly Watch[];
-}
 
 /** Hooks that change the built-in controllers. Only one extension may provide each, except for `holdsEviction`. */
 export interface ControllerHooks {
   readonly gates?: UpdateGates;
-  readonly updateOrder?: UpdateOrder;
+  /** Makes the controller of those DaemonSets that take their turns together. */
+  readonly groupController?: (turns: BoardTurns) => Controller;
   /** Creates the pods of DaemonSets, ReplicaSets, ReplicationControllers and Jobs. */
   readonly podCreator?: PodCreator;
   /** Whether an offline board may be in a slow planned restart. Its pods are then evicted later. */

@@ -15,7 +15,7 @@ import type { Random } from "#lib/random.ts";
 import type { Owner } from "./pod-from-template.ts";
 
 /** The maximum number of concurrent writes: enough for the Raft log to batch many into one disk write. */
-const writesMax = 32;
+export const writesMax = 32;
 /** The maximum length of a name prefix, as for `generateName`, so that a pod's name is a valid hostname. */
 const prefixLengthMax = 58;
 const failedOwnersMax = 1000;

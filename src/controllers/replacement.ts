@@ -11,6 +11,8 @@ export interface Replacement {
   readonly next: Pod;
   /** The hash of the template of `next`. */
   readonly version: string;
+  /** Given the pods on the board, returns those that it has beside `next`, if further pods change in the same turn. */
+  readonly beside?: (pods: readonly Pod[]) => readonly Pod[];
 }
 
 /**

@@ -9,6 +9,7 @@ import type { ControllerExtension, LeaderContext } from "./controller-extension.
 import type { ControllerHooks } from "./controller-hooks.ts";
 import { cronJobController } from "./cron-job/reconcile.ts";
 import { customResourceDefinitionController } from "./custom-resource-definition/reconcile.ts";
+import { BoardTurns } from "./daemon-set/board-turns.ts";
 import { daemonSetController } from "./daemon-set/reconcile.ts";
 import { deploymentController } from "./deployment/reconcile.ts";
 import { disruptionController } from "./disruption/reconcile.ts";
@@ -48,6 +49,7 @@ export function* makeControllers(
   const podsCaPem = foundingCaPem === undefined ? caPem : `${caPem.trim()}\n${foundingCaPem.trim()}\n`;
   const hooks = mergeHooks(extensions);
   yield daemonSetController(context, hooks, createBound);
+  if (hooks.groupController) yield hooks.groupController(new BoardTurns(context, hooks.podCreator, createBound));
   yield deploymentController(context, hooks);
   yield statefulSetController(context, hooks);
   yield replicaSetController(context, hooks);

@@ -1,8 +1,10 @@
 /** Check, then stop: what a controller asks before it ends a working pod whose successor does not run yet. */
+
 import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "#api/kinds/apps/deployment.ts";
 import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
 import type { Pod } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import { isSuccessorFault, type SuccessorWait } from "#api/rules/successor-wait.ts";
 import type { LastingEvents } from "./lasting-events.ts";
 import type { Replacement } from "./replacement.ts";
@@ -34,7 +36,7 @@ export interface SuccessorChecks {
  * can take the version, so an undo is no remedy.
  */
 export function reportSuccessorWait(
-  workload: DaemonSet | Deployment | StatefulSet,
+  workload: ApiObject,
   waits: ReadonlyMap<unknown, SuccessorWait> | undefined,
   events: LastingEvents,
   othersGoOn = false,

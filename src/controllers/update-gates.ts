@@ -8,7 +8,6 @@ import type { DaemonSetStatus } from "#api/kinds/apps/daemon-set-spec.ts";
 import type { Deployment } from "#api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
 import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
-import type { Node } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
@@ -26,7 +25,7 @@ import type { WorkloadGate } from "./workload-gate.ts";
 
 /**
  * Provides each workload's gate for one reconcile, or undefined if it has none. While the result is
- * `pending`, the controller changes nothing, and waits for one of `watches`.
+ * `pending`, the controller changes nothing, and waits for one of `watches`. So it is for a DaemonSet of a group.
  */
 export interface UpdateGates {
   /** Returns the gate of a DaemonSet. `pods` are all pods that it controls. */
@@ -47,8 +46,6 @@ export interface DaemonSetGate extends WorkloadGate, DaemonSetRules {
   readonly pods: readonly Pod[];
   /** Changes each pod before it is created. */
   completePod(pod: Pod): Pod;
-  /** Whether a pin or an undo decides the board's version. The board then waits for no other DaemonSet's rollout. */
-  leavesRollout(node: Node): boolean;
   /** Returns the pods that the plan removes, but that must stay until their containers have agreed. */
   findBusyPods(plan: DaemonSetPlan, signal: AbortSignal): Promise<ReadonlySet<Pod>>;
   /** Adds the boards that were left behind to the status, and records an event for them. */

@@ -12,13 +12,12 @@ const faults = {
   PodRefused: "its new pod would be refused",
   ValuesMissing: "its new pod lacks a Secret or a ConfigMap",
   Unschedulable: "no board would take its new pod",
-  DependencyFailed: "a service that its new pod depends on is not ready for it",
   FetchFailed: "its new image cannot be fetched",
   FetchDelayed: "the download of its new image is delayed",
 } as const;
 
 export interface SuccessorWait {
-  readonly reason: keyof typeof faults | "Dependency" | "Fetching" | "BoardOffline" | "Asking" | "Busy";
+  readonly reason: keyof typeof faults | "Fetching" | "BoardOffline" | "Asking" | "Busy";
   readonly message: string;
   /** Whether a DaemonSet's successor would pass on another board, so that the cause lies with this one. */
   readonly othersFit?: boolean;

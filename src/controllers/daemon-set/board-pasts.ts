@@ -16,7 +16,7 @@ import { availableInMs } from "../pod-availability.ts";
 import type { BoardView } from "./board-view.ts";
 
 /** A pod that breaks within this time is taken for a failed update. A broken board has recovered after it, too. */
-const probationMs = 120_000;
+export const probationMs = 120_000;
 /** While other boards wait for its version, a pod's failure counts against that version for so long. */
 const rolloutMsMax = 86_400_000;
 /** Time for a board that has returned to report its pods. */
@@ -126,8 +126,7 @@ export function steadyInMs(pod: Pod, steadyMs: number, nowMs: number): number | 
 }
 
 /** Marks the successor of a pod that worked. The mark outlasts the board's record, which ends when the pod is Ready. */
-export function withWorkedWith(pod: Pod, past: Past | undefined): Pod {
-  const version = versionOfPod(pod);
+export function withWorkedWith(pod: Pod, past: Past | undefined, version = versionOfPod(pod)): Pod {
   if (past?.type !== "changing" || past.workedWith === version) return pod;
   const annotations = { ...pod.metadata.annotations, [workedWithAnnotation]: past.workedWith ?? "" };
   return { ...pod, metadata: { ...pod.metadata, annotations } };

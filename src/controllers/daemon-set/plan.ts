@@ -18,7 +18,6 @@ import {
   type DaemonSetRules,
   type Times,
 } from "./board-view.ts";
-import { type FindWait, findPassingWait } from "./ordered-turns.ts";
 import { withoutHeldPins } from "./pinned-turns.ts";
 import { canSurge, isOutdated, isSurging, planRollout, withoutSurge } from "./rollout.ts";
 import { daemonSetStatus, withBoardRecords } from "./status.ts";
@@ -36,7 +35,6 @@ export interface DaemonSetSnapshot extends Times {
   /** The boards on which the successor could not start, by name. */
   readonly refusals?: ReadonlyMap<string, SuccessorWait>;
   readonly gate?: DaemonSetRules | undefined;
-  readonly findWait?: FindWait;
   /** Returns the pod template of an earlier version, for boards that a staged rollout keeps on that version. */
   readonly templateOf?: (version: string) => PodTemplateSpec | undefined;
 }
@@ -60,7 +58,7 @@ export interface DaemonSetPlan {
 }
 
 export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
-  const { nodes, pods, gate, templateOf, refusals = new Map(), findWait = () => undefined, nowMs } = snapshot;
+  const { nodes, pods, gate, templateOf, refusals = new Map(), nowMs } = snapshot;
   const hash = templateHash(snapshot.set);
   const viewBoards = (returns?: ReadonlyMap<string, string>) =>
     buildBoardViews(createTargetSelector(snapshot.set, hash, gate, templateOf, returns), nodes, pods, snapshot);
@@ -123,8 +121,7 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
         unreachable(board.placement);
     }
   }
-  const mayReplace = (board: BoardView) =>
-    (gate?.mayReplace(board) ?? true) && findPassingWait(board, findWait) === undefined;
+  const mayReplace = (board: BoardView) => gate?.mayReplace(board) ?? true;
   const isChanging = ({ name }: BoardView) => judged.pasts.get(name)?.type === "changing";
   const rules = { brokenBefore, isChanging, passesTurn, mayReplace, maxUnavailable: gate?.maxUnavailable };
   const rollout = planRollout(set, withoutHeldPins(boards, waiting, judged.pasts, nowMs), rules, nowMs);

@@ -18,7 +18,7 @@ const messagesMax = 20;
 export function daemonSetStatus(
   set: DaemonSet,
   boards: readonly BoardView[],
-  rollout: Rollout,
+  rollout: Pick<Rollout, "awaited" | "failedAway" | "timeoutMs">,
   nowMs: number,
 ): DaemonSetStatus {
   const wanted = boards.filter((board) => board.placement === "run");
@@ -61,7 +61,7 @@ export function withBoardRecords(
 function computeConditions(
   set: DaemonSet,
   wanted: readonly BoardView[],
-  { awaited, failedAway, timeoutMs }: Rollout,
+  { awaited, failedAway, timeoutMs }: Pick<Rollout, "awaited" | "failedAway" | "timeoutMs">,
   nowMs: number,
 ): DaemonSetStatus["conditions"] {
   const unreached = wanted.filter((board) => board.away && (!isUpdated(board) || board.vanishedDuringUpdate));

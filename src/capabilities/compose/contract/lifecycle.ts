@@ -1,6 +1,8 @@
 /** How the containers of a Compose service start, restart and stop, where Kubernetes has no field for it. */
+
 import { z } from "zod";
 import { type AnnotatedObject, defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { lifecycleKey } from "#capabilities/rollouts/contract/annotations.ts";
 import { ownValue } from "#lib/own-value.ts";
 
 export const dependencyStates = ["started", "healthy", "completed"] as const;
@@ -67,7 +69,7 @@ export type Lifecycle = z.infer<typeof lifecycleSchema>;
 export type ContainerLifecycle = z.infer<typeof containerSchema>;
 
 /** On a pod: its containers' restart policies, order and hooks. The `HEALTHCHECK`s of its images are run. */
-export const lifecycleAnnotation = defineJsonAnnotation("bramble.io/lifecycle", lifecycleSchema);
+export const lifecycleAnnotation = defineJsonAnnotation(lifecycleKey, lifecycleSchema);
 
 export function findContainerLifecycle(lifecycle: Lifecycle | undefined, name: string): ContainerLifecycle {
   return ownValue(lifecycle?.containers, name) ?? {};

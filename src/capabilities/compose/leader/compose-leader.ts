@@ -9,7 +9,6 @@ import { lifecycleController, withLifecycle } from "./lifecycle.ts";
 import { type DataTakeover, perBoardClaimsController } from "./per-board-claims/reconcile.ts";
 import { restartsController } from "./restarts.ts";
 import { startsAfterPlugin } from "./starts-after.ts";
-import { composeUpdateOrder } from "./update-order.ts";
 
 export function composeLeader(
   context: ControllerContext,
@@ -28,7 +27,6 @@ export function composeLeader(
       restartsController(context, services),
     ],
     hooks: {
-      updateOrder: composeUpdateOrder(context),
       podCreator: {
         createPod: (pod, create, signal) => services.createPod(complete(pod), create, signal),
       },

@@ -12,6 +12,7 @@ import {
   readBooleanAnnotation,
   rolloutPolicyName,
 } from "#capabilities/rollouts/contract/annotations.ts";
+import { projectVersionOf } from "#capabilities/rollouts/contract/projects/board-copies.ts";
 import { type Controller, done, type Outcome } from "#client/controller.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { defineController, watch } from "#client/define-controller.ts";
@@ -31,7 +32,9 @@ const { key: orderKey } = containerOrderAnnotation;
 function findChanges(pod: Pod, services: ComposeServices): Record<string, string | null> {
   const wanted = services.find(pod)?.workload.metadata.annotations;
   if (wanted?.[lifecycleKey] === undefined) return {};
-  const changed = [lifecycleKey, orderKey].filter((key) => wanted[key] !== pod.metadata.annotations?.[key]);
+  // A pod of a Project has the lifecycle of its board's revision.
+  const keys = projectVersionOf(pod) === undefined ? [lifecycleKey, orderKey] : [orderKey];
+  const changed = keys.filter((key) => wanted[key] !== pod.metadata.annotations?.[key]);
   return Object.fromEntries(changed.map((key) => [key, wanted[key] ?? null]));
 }
 
@@ -55,6 +58,9 @@ export function lifecycleController(context: ControllerContext, services: Compos
   function awaitsReplacement(workload: Workload, pod: Pod): boolean {
     if (!hasStopOrder(pod) || containerOrderAnnotation.read(workload).value?.followsApply !== true) return false;
     if (rolloutPolicyName(workload) !== undefined || readBooleanAnnotation(workload, pausedAnnotation)) return false;
+    // Among several boards, a Project's stages may keep the earlier version for long.
+    const service = projectVersionOf(pod) === undefined ? undefined : services.find(pod)?.service;
+    if (service !== undefined && services.podsOf(service).length > 1) return false;
     if (workload.kind === "DaemonSet")
       return !readBoardPins(workload).has(pod.spec.nodeName ?? "") && versionOfPod(pod) !== templateHash(workload);
     const set = sets.get(`${pod.metadata.namespace}/${controllerOf(pod)?.name}`);

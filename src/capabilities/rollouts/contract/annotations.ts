@@ -1,5 +1,7 @@
 /** The workload annotations for staged rollouts: those that users set, and those that the fleet sets. */
+
 import { toOneLine } from "#lib/one-line.ts";
+import { projectOfSet } from "./projects/membership.ts";
 import { restartAnnotation } from "./values/variant.ts";
 
 interface Annotated {
@@ -25,6 +27,9 @@ export const valuesDifferAnnotation = "bramble.io/values-differ";
 
 /** In the pod template of a Compose service: a hash of its files, credentials and built image. A change is a rollout. */
 export const contentAnnotation = "bramble.io/content";
+
+/** On a Compose service and its pods: what Kubernetes cannot express about their starts. It belongs to a Project's revision. */
+export const lifecycleKey = "bramble.io/lifecycle";
 
 /** Reads an annotation that is `"true"` or `"false"`, in any case. Undefined for other texts. */
 export function readBooleanAnnotation({ metadata }: Annotated, key: string): boolean | undefined {
@@ -52,12 +57,13 @@ export function wantsSafeRollouts(workload: Annotated): boolean {
 }
 
 /**
- * Whether each revision of the workload has stamped values. The files of a Compose service always restart its pods.
+ * Whether each revision of the workload has stamped values. The files of a Compose service always restart its pods, and a Project always stamps them.
  * Undefined if that depends on a misspelt annotation.
  */
 export function stampsValues(
   workload: Annotated & { readonly spec: { readonly template: Annotated } },
 ): boolean | undefined {
+  if (projectOfSet(workload) !== undefined) return true;
   const isCompose = workload.spec.template.metadata.annotations?.[contentAnnotation] !== undefined;
   const restarts = isCompose || readBooleanAnnotation(workload, restartAnnotation);
   if (restarts === false || !mayWantSafeRollouts(workload)) return false;

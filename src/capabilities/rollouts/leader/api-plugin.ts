@@ -20,6 +20,7 @@ import {
 import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
 import { unreadablePinsWarnings } from "../contract/pins/describe-pins.ts";
 import { projectResource } from "../contract/projects/project.ts";
+import { boardCopy, turnOrder } from "../contract/projects/membership.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { pinStampAnnotation } from "../contract/values/stamped-copies.ts";
@@ -51,6 +52,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
     validate: [refuseSteeredService, checkPinnedTemplates],
   },
   fleetReports: [
+    boardCopy.key,
     buildsAnnotation,
     changedValuesAnnotation,
     digestAnnotation,
@@ -61,6 +63,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
     restartingAnnotation,
     stopRequestAnnotation,
     trialAnnotation,
+    turnOrder.key,
     undoneAnnotation,
     valuesDifferAnnotation,
     workedWithAnnotation,

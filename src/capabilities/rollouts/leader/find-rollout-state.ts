@@ -3,14 +3,18 @@
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { type ObjectCache, objectKey } from "#client/object-cache.ts";
+import { projectOfSet } from "../contract/projects/membership.ts";
 import type { RolloutState } from "../contract/rollout-state.ts";
-import { rolloutStateName } from "../contract/rollout-state-name.ts";
+import { rolloutStateName, stateNameOfWorkload } from "../contract/rollout-state-name.ts";
 
-/** Returns the workload's RolloutState. Ignores one left by an earlier workload with the same name. */
+/** Returns the workload's RolloutState, or else its Project's. Ignores one left by an earlier workload with the same name. */
 export function findRolloutState(
   states: ObjectCache<RolloutState>,
-  { kind, metadata: { name, namespace, uid } }: Pick<ApiObject, "kind" | "metadata">,
+  workload: Pick<ApiObject, "kind" | "metadata">,
 ): RolloutState | undefined {
-  const state = states.get(objectKey({ metadata: { name: rolloutStateName(kind, name), namespace } }));
-  return state !== undefined && controllerOf(state)?.uid === uid ? state : undefined;
+  const { name, namespace, uid } = workload.metadata;
+  const find = (stateName: string) => states.get(objectKey({ metadata: { name: stateName, namespace } }));
+  const own = find(rolloutStateName(workload.kind, name));
+  if (own !== undefined && controllerOf(own)?.uid === uid) return own;
+  return projectOfSet(workload) === undefined ? undefined : find(stateNameOfWorkload(workload));
 }

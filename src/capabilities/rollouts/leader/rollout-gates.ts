@@ -4,7 +4,7 @@ import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "#api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
 import type { StatefulSet } from "#api/kinds/apps/stateful-set.ts";
-import { isNodeReady, nodeResource } from "#api/kinds/node.ts";
+import { nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
 import { serviceAccountResource } from "#api/kinds/service-account.ts";
@@ -27,7 +27,6 @@ import { indexByControllerUid } from "#controllers/indexes.ts";
 import { StatusWriter } from "#controllers/status-writer.ts";
 import type { SuccessorChecks } from "#controllers/successors.ts";
 import type { DaemonSetGate, ReplicaSetGate, StatefulSetGate, UpdateGates } from "#controllers/update-gates.ts";
-import { epochMs } from "#lib/dates.ts";
 import {
   approvedAnnotation,
   pausedAnnotation,
@@ -35,7 +34,6 @@ import {
   valuesDifferAnnotation,
 } from "../contract/annotations.ts";
 import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
-import { listLeftBehind } from "../contract/left-behind.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
 import type { BusyPods } from "./busy/busy-pods.ts";
@@ -46,11 +44,7 @@ import {
   planAnnotations,
   withTrialAnnotation,
 } from "./daemon-set/fetch-first.ts";
-import {
-  describeLastingTrouble,
-  leftBehindCondition,
-  withLeftBehindCondition,
-} from "./daemon-set/left-behind-condition.ts";
+import { reportLeftBehind } from "./daemon-set/left-behind-condition.ts";
 import { buildNoticePod, buildNoticePodStatus, planNotice } from "./daemon-set/notice.ts";
 import type { PinKeeper } from "./pins/pin-keeper.ts";
 import { restrictToBoards } from "./stages/on-boards.ts";
@@ -75,10 +69,8 @@ export function createRolloutGates(
     limits.closedFor(nodes.cache.get(spec.nodeName ?? "")) !== undefined;
 
   /** Returns the rules for updating a DaemonSet. They apply even without a policy, as boards always prefetch images. */
-  function daemonSetGate(
-    set: DaemonSet,
-    owned: readonly Pod[],
-  ): Omit<DaemonSetGate, "findBusyPods" | "leavesRollout"> | "pending" {
+  function daemonSetGate(set: DaemonSet, owned: readonly Pod[]): Omit<DaemonSetGate, "findBusyPods"> | "pending" {
+    if (rollouts.followsProject(set)) return "pending";
     const current = templateHash(set);
     const limits = rollouts.limitsFor(set, () => current);
     if (limits === "pending") return limits;
@@ -91,19 +83,8 @@ export function createRolloutGates(
       recheckMs: () => limits && rollouts.hoursRecheckMs(limits),
       pods: owned.filter((pod) => !isNoticePod(pod)),
       completePod: (pod) => withTrialAnnotation(pins.completePod(pod), limits, pins.inForce.has(boardOfPod(pod) ?? "")),
-      completeStatus(status, events) {
-        const nowMs = epochMs(context.clock.now());
-        const behind = listLeftBehind({
-          set: { ...set, status },
-          nodes: nodes.cache.list(),
-          pods: owned,
-          failures: rollouts.findState(set)?.status.failures,
-          isAway: (node) => !isNodeReady(node),
-          nowMs,
-        });
-        events.report(set, { type: "Warning", reason: leftBehindCondition }, describeLastingTrouble(behind));
-        return withLeftBehindCondition(status, behind, nowMs);
-      },
+      completeStatus: (status, events) =>
+        reportLeftBehind(context, rollouts, { set, owner: set, pods: owned }, status, events),
       async before(plan, writer, signal) {
         await pins.keep(plan.boards, writer, signal);
         const accountName = set.spec.template.spec.serviceAccountName || "default";

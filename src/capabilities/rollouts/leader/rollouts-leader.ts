@@ -6,6 +6,8 @@ import { BusyPods } from "./busy/busy-pods.ts";
 import { orphanedRequestsController } from "./busy/orphaned-requests.ts";
 import { createUndoCheck } from "./busy/undone-pods.ts";
 import { createPinKeeper } from "./pins/pin-keeper.ts";
+import { ProjectReader } from "./projects/project-reader.ts";
+import { projectTurnsController } from "./projects/reconcile-turns.ts";
 import { createRolloutGates } from "./rollout-gates.ts";
 import { rolloutControllers } from "./stages/reconcile.ts";
 import { createRestartDelays } from "./stages/restart-delays.ts";
@@ -23,15 +25,19 @@ export function rolloutsLeader(
   const prepared = new PreparedBoards(context.clock);
   const successors = new SuccessorChecker(context, rollouts, prepared);
   const busyPods = new BusyPods(context, createUndoCheck(context, rollouts));
+  const keeper = createPinKeeper(context, rollouts, findTheft);
+  const projects = new ProjectReader(context);
   return {
     controllers: [
-      ...rolloutControllers(context, rollouts, context.boardStreams, findTheft),
+      ...rolloutControllers(context, rollouts, context.boardStreams, findTheft, projects),
       variantController(context),
       valuesRestartController(context, createRestartDelays(context, rollouts), successors, busyPods),
       orphanedRequestsController(context),
     ],
     hooks: {
-      gates: createRolloutGates(context, rollouts, successors, createPinKeeper(context, rollouts, findTheft), busyPods),
+      gates: createRolloutGates(context, rollouts, successors, keeper, busyPods),
+      groupController: (turns) =>
+        projectTurnsController(context, { turns, projects, rollouts, successors, keeper, busyPods }),
     },
     scheduling: { scoreFor: (pod) => prepared.scoreFor(pod) },
   };

@@ -26,6 +26,8 @@ export interface Member {
   readonly isLeft: boolean;
   /** Whether the board did not work before this version. It says nothing against the version then. */
   readonly wasBroken?: boolean;
+  /** Whether some of the services that the version changes did not work on this board, so that it tests only the others. */
+  readonly isImpaired?: boolean;
   /** Whether the board cannot take its turn, and keeps its old pod. */
   readonly passesTurn?: boolean;
   /** Whether it lacks something that another board has, such as a device or a value. */

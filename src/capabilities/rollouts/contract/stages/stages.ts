@@ -45,7 +45,7 @@ export function chooseStageMembers(
     if (hasBegun(member)) return 0;
     if (placed.has(member.name) && !member.isAway) return 1;
     if (member.pod !== undefined) return 2;
-    return member.isAway ? 5 : member.isLeft ? 4 : 3;
+    return member.isAway ? 6 : member.isLeft ? 5 : member.isImpaired ? 4 : 3;
   };
   const testers = matching.filter(canTest).sort((one, other) => rank(one) - rank(other));
   const begun = testers.filter(hasBegun);

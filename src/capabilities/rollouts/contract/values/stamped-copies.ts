@@ -21,7 +21,7 @@ export const podStampAnnotation = "bramble.io/kept-values";
 export const pinStampAnnotation = "bramble.io/pinned-values";
 /** On a stamped copy of a ConfigMap or Secret: the original, its board selector, and the copies of its variants. */
 const copiedFromAnnotation = "bramble.io/kept-from";
-/** On a RolloutState: the values of templates without `bramble.io/values`, and digests of the values last seen. */
+/** On a RolloutState, or a DaemonSet of a Project: the values of templates without `bramble.io/values`, and digests of the values last seen. */
 const valuesRecordAnnotation = "bramble.io/values-record";
 
 /** The id in a stamp for an object that did not exist. */

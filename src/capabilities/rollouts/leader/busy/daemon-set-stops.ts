@@ -1,19 +1,21 @@
 /** Adds "not now" to a DaemonSet's gate: a busy board passes its turn on, also if its pod is deleted already. */
+
 import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
 import type { Node } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { hashLabel, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import type { DaemonSetRules } from "#controllers/daemon-set/board-view.ts";
 import { isOutdated } from "#controllers/daemon-set/rollout.ts";
 import type { DaemonSetGate } from "#controllers/update-gates.ts";
 import { explainBusyPod, hasPassedTurn, withoutStop } from "../../contract/busy/stop-request.ts";
 import { type BusyPods, isInQuestion } from "./busy-pods.ts";
 
-export function withStopQuestions(
-  gate: Omit<DaemonSetGate, "findBusyPods" | "leavesRollout">,
+export function withStopQuestions<Gate extends DaemonSetRules & Pick<DaemonSetGate, "pods">>(
+  gate: Gate,
   set: DaemonSet,
   busyPods: BusyPods,
   nodeOf: (pod: Pod) => Node | undefined,
-): DaemonSetGate {
+): Gate & Pick<DaemonSetGate, "findBusyPods"> {
   /** To the plan, a pod that its board keeps running uses no budget, and waits for a turn like any outdated pod. */
   function asPlanned(pod: Pod): Pod {
     const node = hasPassedTurn(pod) ? nodeOf(pod) : undefined;
@@ -36,9 +38,6 @@ export function withStopQuestions(
     ...gate,
     pods: gate.pods.map(asPlanned),
     passesTurn: (board) => gate.passesTurn(board) || board.live.some(holds),
-    leavesRollout: (node) =>
-      gate.pinnedVersionOf?.(node) !== undefined ||
-      gate.pods.some((pod) => pod.spec.nodeName === node.metadata.name && busyPods.isUndone(set, pod)),
     async findBusyPods({ boards, remove }, signal) {
       if (!gate.pods.some(isInQuestion)) return new Set();
       const byName = new Map(boards.map((board) => [board.name, board]));

@@ -10,7 +10,7 @@ import type { BoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { versionOfPod, workedWithAnnotation } from "#api/rules/daemon-set/template-hash.ts";
 import { fullImageName, withDigest } from "#api/rules/images/image-name.ts";
 import { imageUsesOf, loadedImageName, namespacePinName } from "#api/rules/images/pod-images.ts";
-import { type NextVersion, nextVersionOrder } from "#capabilities/images/contract/announced-version.ts";
+import { type NextPod, type NextVersion, nextVersionOrder } from "#capabilities/images/contract/announced-version.ts";
 import { acceptsAnyArchitecture } from "#capabilities/images/contract/architectures.ts";
 import type { ImagePin } from "#capabilities/images/contract/image-pin.ts";
 import type { LoadedImage } from "#capabilities/images/contract/loaded-image.ts";
@@ -20,10 +20,11 @@ import { isOutdated } from "#controllers/daemon-set/rollout.ts";
 import { waitsForSuccessor } from "#controllers/replacement.ts";
 import { memoize } from "#lib/memoize.ts";
 import { readNextVersionReadiness } from "../../contract/next-version.ts";
+import { partsOf } from "../../contract/projects/board-copies.ts";
 import { isVerdictOfBoard, trialAnnotation, trialOrder } from "../../contract/trial.ts";
 import type { TimedLimits } from "../stages/rollout-limits.ts";
 
-interface AnnotationChange {
+export interface AnnotationChange {
   readonly pod: Pod;
   /** The annotations to change. A `null` value removes one. */
   readonly annotations: Readonly<Record<string, string | null>>;
@@ -37,6 +38,9 @@ export interface FleetBuilds {
 
 /** Whether the board can start its next version with the images of its pod `old`. */
 export type KeepsImages = (board: BoardView, old: Pod) => boolean;
+
+/** Lists the services of a Project that the board's turn would start. */
+type ListArriving = (board: BoardView) => readonly Target[];
 
 /** Whether the old pods of this outdated board may be replaced now. */
 function mayReplaceOldPods(board: BoardView, limits: TimedLimits | undefined, keepsImages: KeepsImages): boolean {
@@ -78,10 +82,11 @@ export function planAnnotations(
   limits: TimedLimits | undefined,
   account: ServiceAccount | undefined,
   keepsImages: KeepsImages,
+  listArriving?: ListArriving,
 ): readonly AnnotationChange[] {
   const removed = new Set(remove);
   return boards
-    .flatMap((board) => planBoardAnnotations(board, limits, account, keepsImages))
+    .flatMap((board) => planBoardAnnotations(board, limits, account, keepsImages, listArriving))
     .filter(({ pod }) => !removed.has(pod));
 }
 
@@ -91,6 +96,7 @@ function planBoardAnnotations(
   limits: TimedLimits | undefined,
   account: ServiceAccount | undefined,
   keepsImages: KeepsImages,
+  listArriving: ListArriving | undefined,
 ): readonly AnnotationChange[] {
   const announced = isOutdated(board) ? choosePodForAnnouncement(board, limits, keepsImages) : undefined;
   return board.pods.flatMap((pod) => {
@@ -99,7 +105,7 @@ function planBoardAnnotations(
     const stands = isTerminating(pod) && (limits?.hours === undefined || isReplacementStillPlanned(board, pod, limits));
     const next =
       pod === announced
-        ? nextVersionAnnotationValue(board, pod, limits, account)
+        ? nextVersionAnnotationValue(board, pod, limits, account, listArriving)
         : stands
           ? present[nextVersionAnnotation]
           : undefined;
@@ -149,7 +155,7 @@ function choosePodForAnnouncement(
 ): Pod | undefined {
   const bound = board.live.filter(({ spec }) => spec.nodeName !== undefined);
   if (limits?.hours !== undefined && !arePodsAbandoned(board, limits)) return bound[0];
-  const working = bound.find((pod) => waitsForSuccessor(pod));
+  const working = bound.find((pod) => partsOf(pod).some((part) => waitsForSuccessor(part)));
   return limits === undefined && working !== undefined && keepsImages(board, working) ? undefined : working;
 }
 
@@ -167,17 +173,27 @@ function nextVersionAnnotationValue(
   old: Pod,
   limits: TimedLimits | undefined,
   account: ServiceAccount | undefined,
+  listArriving: ListArriving | undefined,
 ): string {
-  const { target } = board;
-  // Admission gives a pod the pull secrets of its service account, if it names none. A webhook may add others.
-  const { imagePullSecrets: own = [] } = target.set.spec.template.spec;
-  const secrets = own.length > 0 ? own : [...(account?.imagePullSecrets ?? []), ...(old.spec.imagePullSecrets ?? [])];
+  const describe = (target: Target): NextPod => {
+    // Admission gives a pod the pull secrets of its service account, if it names none. A webhook may add others.
+    const { imagePullSecrets: own = [] } = target.set.spec.template.spec;
+    const secrets = own.length > 0 ? own : [...(account?.imagePullSecrets ?? []), ...(old.spec.imagePullSecrets ?? [])];
+    return {
+      images: targetImages(target),
+      pullSecrets: [...new Set(secrets.flatMap(({ name }) => name ?? []))],
+      ...(acceptsAnyArchitecture(target.set.spec.template) && { anyArchitecture: true }),
+      ...(listArriving && { successor: { controllerUID: target.set.metadata.uid ?? "", revision: target.hash } }),
+    };
+  };
+  const [first = { images: [], pullSecrets: [] }, ...siblings] = (listArriving?.(board) ?? [board.target]).map(
+    describe,
+  );
   const next: NextVersion = {
-    version: target.hash,
-    images: targetImages(target),
-    pullSecrets: [...new Set(secrets.flatMap(({ name }) => name ?? []))],
-    ...(acceptsAnyArchitecture(target.set.spec.template) && { anyArchitecture: true }),
+    version: board.target.hash,
+    ...first,
     hours: limits === undefined || arePodsAbandoned(board, limits) ? undefined : limits.hours,
+    ...(siblings.length > 0 && { siblings }),
   };
   return nextVersionOrder.text(next);
 }

@@ -18,7 +18,7 @@ import type { PodWriter } from "#controllers/pod-writer.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
 import { messageOf } from "#lib/errors.ts";
 import { findPinsInForce } from "../../contract/pins/pins-in-force.ts";
-import { type FindTheft, valuesRecord } from "../../contract/values/stamped-copies.ts";
+import type { FindTheft } from "../../contract/values/stamped-copies.ts";
 import { RevisionPins } from "../stages/revision-pins.ts";
 import type { RolloutReader } from "../stages/rollout-reader.ts";
 import { FleetValues } from "../values/fleet-values.ts";
@@ -56,7 +56,7 @@ export function createPinKeeper(context: ControllerContext, rollouts: RolloutRea
     const listRevisions = () => revisions.get(set.metadata.uid ?? "");
     const findRevision = (version: string) => listRevisions().find((each) => versionOfPod(each) === version);
     const state = rollouts.findState(set);
-    const pinned: PinnedSet = { set, pods, listRevisions, record: state && valuesRecord.read(state).value };
+    const pinned: PinnedSet = { set, pods, listRevisions, record: rollouts.findValuesRecord(set) };
     const pins = readBoardPins(set);
     const versions = new Set(Array.from(pins.values(), ({ version }) => version));
     let failure: unknown;

@@ -37,7 +37,13 @@ export class RolloutJudge {
       previous && previous.version !== version ? view.membersFor(previous.version, previous.good) : [];
     const begun =
       previous?.version === version ? previous : beginVersion({ previous, version, previousMembers, running });
-    const status = { ...begun, abandoned: begun.abandoned?.filter((other) => running.has(other)) };
+    const isPassed = begun.good !== version && view.changesNothing?.(version, begun.good) === true;
+    const status: RolloutStatus = {
+      ...(isPassed
+        ? { version, attempt: begun.attempt, phase: "Complete", good: version, earlier: begun.good }
+        : begun),
+      abandoned: begun.abandoned?.filter((other) => running.has(other)),
+    };
     // A missing pod counts against the new version only after the rollout has reached that board or pod.
     const admitted = new Set(status.stages?.flatMap(({ members = [] }) => members));
     const all = view

@@ -32,8 +32,8 @@ export class RevisionPins {
   /** Must run before `status` is written, which lets the workload's controller create pods. */
   async sync(
     view: WorkloadView,
-    previous: RolloutStatus | undefined,
-    status: RolloutStatus,
+    previous: Pick<RolloutStatus, "version"> | undefined,
+    status: Pick<RolloutStatus, "version" | "good" | "phase">,
     signal: AbortSignal,
   ): Promise<void> {
     // A user's undo to the good version is `Complete` at once.

@@ -1,5 +1,6 @@
 /** Writes a workload's RolloutState, and records events for its changes. */
 
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { EventRecorder } from "#client/event-recorder.ts";
 import { objectKey } from "#client/object-cache.ts";
@@ -12,7 +13,6 @@ import type { LeftBehind } from "../../contract/left-behind.ts";
 import { type RolloutState, type RolloutStatus, rolloutStateResource } from "../../contract/rollout-state.ts";
 import { rolloutStateName } from "../../contract/rollout-state-name.ts";
 import { oneStage } from "../../contract/stages/terms.ts";
-import type { Workload } from "./workload.ts";
 
 const leftBehindMax = 50;
 const messageLengthMax = 400;
@@ -28,7 +28,7 @@ export class StateWriter {
 
   /** Writes the status if it has changed, and waits until the cache shows it. */
   async write(
-    workload: Workload,
+    workload: ApiObject,
     state: RolloutState | undefined,
     status: RolloutStatus,
     signal: AbortSignal,
@@ -43,11 +43,11 @@ export class StateWriter {
     await informers.for(rolloutStateResource).whenCaughtUp(written.metadata.resourceVersion, signal);
   }
 
-  record(workload: Workload, type: "Normal" | "Warning", reason: string, message: string): void {
+  record(workload: ApiObject, type: "Normal" | "Warning", reason: string, message: string): void {
     this.#recorder.record(workload, { type, reason, message });
   }
 
-  async #create(workload: Workload, status: RolloutStatus, signal: AbortSignal): Promise<RolloutState> {
+  async #create(workload: ApiObject, status: RolloutStatus, signal: AbortSignal): Promise<RolloutState> {
     const { kind, metadata } = workload;
     const name = rolloutStateName(kind, metadata.name);
     const ownerReferences = [controllerReference(workload)];
@@ -76,7 +76,7 @@ export class StateWriter {
     }
   }
 
-  #recordChangeEvents(workload: Workload, before: RolloutStatus | undefined, status: RolloutStatus): void {
+  #recordChangeEvents(workload: ApiObject, before: RolloutStatus | undefined, status: RolloutStatus): void {
     const { phase, message = "", stages = [], failures = [] } = status;
     const same = before?.attempt === status.attempt ? before : undefined;
     const known = new Set(before?.failures?.map(({ member, version }) => `${member} ${version}`));

@@ -1,6 +1,6 @@
 /** The changes to a workload and its revisions when a version is undone, or replaced before it is good. Pure. */
 
-import type { ObjectMeta } from "#api/meta/object-meta.ts";
+import type { ApiObject, ObjectMeta } from "#api/meta/object-meta.ts";
 import { changeCauseKey, failureAnnotation, fateAnnotation } from "#api/rules/deployment/names.ts";
 import {
   difference,
@@ -38,7 +38,7 @@ export function rolledBackWorkload<T extends Workload>(
 }
 
 /** Returns the workload with its `undone` annotation brought up to date; undefined if it needs no change. */
-export function withUndoneAnnotation<T extends Workload>(
+export function withUndoneAnnotation<T extends ApiObject>(
   workload: T,
   status: RolloutStatus | undefined,
 ): T | undefined {
@@ -55,7 +55,7 @@ export function withTheftNote(status: RolloutStatus, board: string): RolloutStat
   return { ...status, message: `${status.message}; ${note}` };
 }
 
-function describeUndo(cause: string, isComplete: boolean): string {
+export function describeUndo(cause: string, isComplete: boolean): string {
   return `the last update ${isComplete ? "was" : "is being"} undone, because ${cause}`;
 }
 
@@ -113,15 +113,15 @@ const podSpecPath = ["f:spec", "f:template", "f:spec"];
  * Returns the managers with the fields that they had before the rollback; undefined if nobody applies the pod template.
  * Fields that the rollback has brought back go to the latest applier, whose next manifest can then remove them again.
  */
-export function restoreFieldOwners(before: ManagedFields, after: ManagedFields): ManagedFields {
+export function restoreFieldOwners(before: ManagedFields, after: ManagedFields, path = podSpecPath): ManagedFields {
   const earlier = readManagers(before ?? []) ?? [];
   const later = readManagers(after ?? []) ?? [];
   const applier = earlier.findLast(
-    ({ operation, fields }) => operation === "Apply" && selectBelow(fields, podSpecPath).size > 0,
+    ({ operation, fields }) => operation === "Apply" && selectBelow(fields, path).size > 0,
   );
   if (applier === undefined) return undefined;
   const added = difference(joinFields(later), joinFields(earlier));
-  const returned = selectBelow(added, podSpecPath);
+  const returned = selectBelow(added, path);
   // The rollback keeps what it has added elsewhere, such as the annotation that explains it.
   const staying = difference(added, returned);
   const shares = [

@@ -48,6 +48,8 @@ export interface WorkloadView {
   versionOf(pod: Pod): string | undefined;
   /** Returns the boards or pods that a rollout of `version` updates. Those that it has not reached yet run `good`. */
   membersFor(version: string, good: string | undefined): readonly Member[];
+  /** Whether no board could test `version`, because it gives none another pod than `good`. */
+  changesNothing?(version: string, good: string | undefined): boolean;
   /** Only a DaemonSet leaves boards behind. */
   leftBehind?(failures: RolloutStatus["failures"], nowMs: number): readonly LeftBehind[];
 }

@@ -27,7 +27,7 @@ import { PodWriter } from "#controllers/pod-writer.ts";
 import { type Replacement, waitsForSuccessor } from "#controllers/replacement.ts";
 import type { SuccessorChecks, SuccessorWaits } from "#controllers/successors.ts";
 import { explainUnknownFolders, hasFormerFolders } from "#migrations/contract/former-folders.ts";
-import { podStampAnnotation, resolvePodStamp, valuesRecord } from "../../contract/values/stamped-copies.ts";
+import { podStampAnnotation, resolvePodStamp } from "../../contract/values/stamped-copies.ts";
 import type { RolloutReader } from "../stages/rollout-reader.ts";
 import { FleetValues } from "../values/fleet-values.ts";
 import type { PodValues } from "../values/restart/plan.ts";
@@ -164,7 +164,7 @@ export class SuccessorChecker implements SuccessorChecks {
   }
 
   /** `admitted` has the tolerations, requests and priority that admission adds. Its claims may be those of another pod of a StatefulSet. */
-  #explainNoPlace(workload: Workload, { old, next }: Replacement, admitted: Pod): string | undefined {
+  #explainNoPlace(workload: Workload, { old, next, beside }: Replacement, admitted: Pod): string | undefined {
     const volumes: PersistentVolume[] = [];
     const own = listPerBoardClaims(next);
     for (const { name } of claimsOfPod(next).filter(({ name, isEphemeral }) => !isEphemeral && !own.includes(name))) {
@@ -178,13 +178,13 @@ export class SuccessorChecker implements SuccessorChecks {
     const node = this.#nodes.cache.get(old.spec.nodeName ?? "");
     if (node !== undefined && own.length > 0 && hasFormerFolders(node, workload.metadata.namespace ?? "") === undefined)
       return explainUnknownFolders(node);
-    return node && explainNoRoom(old, admitted, node, this.#podsOn(node.metadata.name));
+    const pods = this.#podsOn(node?.metadata.name ?? "");
+    return node && explainNoRoom(old, admitted, node, beside?.(pods) ?? pods);
   }
 
   /** A revision with stamped values needs their copies, and not the originals. */
   #findValuesFault(workload: Workload, { old, next }: Replacement): string | undefined {
-    const state = this.#rollouts.findState(workload);
-    const record = state && valuesRecord.read(state).value;
+    const record = this.#rollouts.findValuesRecord(workload);
     const annotations = { [podStampAnnotation]: resolvePodStamp(next, record) ?? "" };
     const spec = { ...next.spec, nodeName: old.spec.nodeName };
     return this.#valuesOf({ ...next, metadata: { ...next.metadata, annotations }, spec }).fault;

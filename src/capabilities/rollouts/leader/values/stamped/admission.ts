@@ -1,5 +1,7 @@
 /** The admission steps for stamped values: they tie new pods to their copies, and guard the copies and the stamp. */
+
 import { ApiError } from "#api/api-error.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
 import { replicaSetResource } from "#api/kinds/apps/replica-set.ts";
 import { isConfigMap, isSecret } from "#api/kinds/kind-guards.ts";
 import type { Pod } from "#api/kinds/pod.ts";
@@ -15,6 +17,7 @@ import {
 } from "#apiserver/admission/admission.ts";
 import { objectKey } from "#apiserver/storage/object-key.ts";
 import { wantsSafeRollouts } from "../../../contract/annotations.ts";
+import { podProjectLabel } from "../../../contract/projects/membership.ts";
 import { rolloutStateResource } from "../../../contract/rollout-state.ts";
 import { rolloutStateName } from "../../../contract/rollout-state-name.ts";
 import {
@@ -47,6 +50,10 @@ async function findRecord(
 ): Promise<ValuesRecord | undefined> {
   const owner = podOwner(pod);
   if (!owner || !workloadResources.includes(owner.resource) || listValueReferences(pod).length === 0) return undefined;
+  if (pod.metadata.labels?.[podProjectLabel] !== undefined) {
+    const set = (await fleet.get(objectKey(daemonSetResource, { namespace, name: owner.name })))?.object;
+    return set && valuesRecord.read(set).value;
+  }
   const name = rolloutStateName(owner.resource.slice(0, -1), owner.name);
   const state = (await fleet.get(objectKey(rolloutStateResource, { namespace, name })))?.object;
   const record = state && valuesRecord.read(state).value;

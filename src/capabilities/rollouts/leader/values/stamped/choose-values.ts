@@ -23,7 +23,7 @@ import { describeChangedKeys, digestUse } from "./compare.ts";
 export interface ValuesCase {
   readonly workload: Workload;
   readonly view: Pick<WorkloadView, "version" | "revisions" | "pods">;
-  readonly status: RolloutStatus;
+  readonly status: Pick<RolloutStatus, "version" | "good">;
   /** Undefined until the fleet has begun to keep the workload's values. */
   readonly record: ValuesRecord | undefined;
   /** Returns an object with its variants, as the user has written them. */

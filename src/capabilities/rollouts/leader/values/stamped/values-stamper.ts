@@ -1,8 +1,10 @@
 /** Writes what `chooseValues` decides: the copies, the template's stamp, and the annotations that tell of them. */
 
+import { type DaemonSet, daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import { controllerOf } from "#api/meta/owner.ts";
+import type { AnyResource } from "#api/resource.ts";
 import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
 import { findPinOfPod } from "#api/rules/daemon-set/board-pins.ts";
 import { changedByAnnotation } from "#api/rules/deployment/names.ts";
@@ -14,7 +16,7 @@ import { PodWriter } from "#controllers/pod-writer.ts";
 import { canonicalJson } from "#lib/canonical-json.ts";
 import { messageOf } from "#lib/errors.ts";
 import { stampsValues, valuesDifferAnnotation } from "../../../contract/annotations.ts";
-import { type RolloutState, rolloutStateResource } from "../../../contract/rollout-state.ts";
+import { type RolloutState, type RolloutStatus, rolloutStateResource } from "../../../contract/rollout-state.ts";
 import {
   copiedFrom,
   type FindTheft,
@@ -28,6 +30,7 @@ import {
 } from "../../../contract/values/stamped-copies.ts";
 import { listValueReferences } from "../../../contract/values/value-uses.ts";
 import { variantBaseName } from "../../../contract/values/variant.ts";
+import { annotateObject } from "../../cached-writes.ts";
 import type { Revision, Workload, WorkloadView } from "../../stages/workload.ts";
 import type { FleetValues } from "../fleet-values.ts";
 import { createPodValuesReader } from "../restart/pod-values.ts";
@@ -44,7 +47,10 @@ const retryMs = 10_000;
 export interface StampedWorkload {
   readonly workload: Workload;
   readonly view: WorkloadView;
-  readonly state: RolloutState;
+  readonly status: Pick<RolloutStatus, "version" | "good">;
+  readonly record: ValuesRecord | undefined;
+  /** The object that has the record: the workload's RolloutState, or the workload itself if it follows a Project. */
+  readonly recordHolder: RolloutState | DaemonSet;
   /** Replaces the workload, and waits for the cache. A new template's author is `author`, or else the fleet. */
   update(workload: Workload, author?: string): Promise<unknown>;
 }
@@ -76,18 +82,17 @@ export class ValuesStamper {
 
   /** Turns a change of values into a change of the template. Must run before the rollout looks at a new template. */
   async sync(stamped: StampedWorkload, signal: AbortSignal): Promise<StamperResult> {
-    const { workload, view, state } = stamped;
+    const { workload, view, status, record, recordHolder } = stamped;
     const { namespace = "", uid } = workload.metadata;
-    const record = valuesRecord.read(state).value;
     // A misspelt annotation neither begins nor ends the stamping of values.
     if (!(stampsValues(workload) ?? record !== undefined)) return this.release(stamped, signal);
-    const isNew = isNewTemplate({ view, status: state.status });
-    const isUndo = !isNew && view.version !== state.status.version;
-    const stolenWith = isUndo ? this.findTheft(workload, workload.spec.template, state) : undefined;
+    const isNew = isNewTemplate(stamped);
+    const isUndo = !isNew && view.version !== status.version;
+    const stolenWith = isUndo ? this.findTheft(workload, workload.spec.template, record) : undefined;
     const choice = chooseValues({
       workload,
       view,
-      status: state.status,
+      status,
       record,
       findCurrent: ({ kind, name }) => this.#values.findFamily(kind, namespace, name),
       findCopy: this.#createFinder(workload),
@@ -97,7 +102,8 @@ export class ValuesStamper {
     const nowMs = this.#context.clock.monotonicMs();
     const settlesAtMs = this.#settlesAtMs.get(uid) ?? nowMs + settleMs;
     this.#settlesAtMs.delete(uid);
-    if ((isNew || choice.type === "change") && nowMs < settlesAtMs) {
+    // A Project waits for all its services by itself.
+    if ((isNew || choice.type === "change") && nowMs < settlesAtMs && recordHolder !== workload) {
       this.#settlesAtMs.set(uid, settlesAtMs);
       return { isPending: true, recheckMs: settlesAtMs - nowMs };
     }
@@ -122,8 +128,7 @@ export class ValuesStamper {
   }
 
   /** Returns the stolen board that had a value which this template keeps, and which has been replaced since. */
-  findTheft({ metadata }: Workload, template: PodTemplateSpec, state: RolloutState): string | undefined {
-    const record = valuesRecord.read(state).value;
+  findTheft({ metadata }: Workload, template: PodTemplateSpec, record: ValuesRecord | undefined): string | undefined {
     return record && this.#findTheft(metadata.namespace ?? "", template, record);
   }
 
@@ -131,9 +136,8 @@ export class ValuesStamper {
   async release(stamped: StampedWorkload, signal: AbortSignal): Promise<StamperResult> {
     const { clock } = this.#context;
     const { uid } = stamped.workload.metadata;
-    await this.#writeRecord(stamped.state, undefined, signal);
-    if (valuesRecord.read(stamped.state).value !== undefined)
-      this.#settlesAtMs.set(uid, clock.monotonicMs() + settleMs);
+    await this.#writeRecord(stamped, undefined, signal);
+    if (stamped.record !== undefined) this.#settlesAtMs.set(uid, clock.monotonicMs() + settleMs);
     await this.#annotatePods(stamped.view.pods, undefined, signal);
     // A pod that was admitted just now still names the copies, and may not be in the cache yet.
     const waitMs = (this.#settlesAtMs.get(uid) ?? Number.NEGATIVE_INFINITY) - clock.monotonicMs();
@@ -159,10 +163,10 @@ export class ValuesStamper {
 
   /** Returns whether the workload was changed. */
   async #applyChoice(stamped: StampedWorkload, choice: ValuesChoice, signal: AbortSignal): Promise<boolean> {
-    const { workload, view, state } = stamped;
+    const { workload, view } = stamped;
     if (choice.type === "change") {
       // If the values come with a user's new template, both are one revision, and the user stays its author.
-      const isNew = isNewTemplate({ view, status: state.status });
+      const isNew = isNewTemplate(stamped);
       const author = isNew ? workload.metadata.annotations?.[changedByAnnotation] : undefined;
       await stamped.update({ ...workload, spec: { ...workload.spec, template: choice.template } }, author);
       const message = "The values have changed, and are rolled out as a revision";
@@ -170,11 +174,11 @@ export class ValuesStamper {
       return true;
     }
     const { record, difference } = choice;
-    await this.#writeRecord(state, record, signal);
+    const isWritten = await this.#writeRecord(stamped, record, signal);
     await this.#annotatePods(view.pods, record, signal);
     await this.#noteChangedKeys(stamped, record, signal);
     await this.#deleteUnused(stamped, record, [], signal);
-    return this.#reportDifference(stamped, difference);
+    return (isWritten && stamped.recordHolder === workload) || this.#reportDifference(stamped, difference);
   }
 
   /** Ignores the copies of other workloads, which a copied template names: their owner may delete them at any time. */
@@ -208,13 +212,17 @@ export class ValuesStamper {
     );
   }
 
-  async #writeRecord(state: RolloutState, record: ValuesRecord | undefined, signal: AbortSignal): Promise<void> {
+  /** Returns whether the record was changed. */
+  async #writeRecord(
+    { recordHolder }: StampedWorkload,
+    record: ValuesRecord | undefined,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const text = record && canonicalJson(record);
-    if (state.metadata.annotations?.[valuesRecord.key] === text) return;
-    const { client, informers } = this.#context;
-    const patch = { metadata: { annotations: { [valuesRecord.key]: text ?? null } } };
-    const written = await client.mergePatch(rolloutStateResource, state.metadata, patch, signal);
-    await informers.for(rolloutStateResource).whenCaughtUp(written.metadata.resourceVersion, signal);
+    if (recordHolder.metadata.annotations?.[valuesRecord.key] === text) return false;
+    const resource: AnyResource = recordHolder.kind === "DaemonSet" ? daemonSetResource : rolloutStateResource;
+    await annotateObject(this.#context, resource, recordHolder, { [valuesRecord.key]: text ?? null }, signal);
+    return true;
   }
 
   /** Annotates the pods that were created before the record was written. Admission annotates later ones. */

@@ -1,0 +1,283 @@
+/** Writes a Project's revisions, and keeps its DaemonSets' own revisions, values and pins in step with them. */
+
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import { type DaemonSet, daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import { pinnedBoards, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { hashLabel, templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { nameRevisionManager } from "#api/rules/revision-record.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { waitForDeletion } from "#client/wait-for-deletion.ts";
+import { shortestWaitMs } from "#controllers/earliest.ts";
+import { writesMax } from "#controllers/pod-writer.ts";
+import { RevisionKeeper } from "#controllers/revision-keeper.ts";
+import { canonicalJson } from "#lib/canonical-json.ts";
+import { inParallel } from "#lib/in-parallel.ts";
+import { formatBoardPins } from "../../contract/pins/pins-patch.ts";
+import { projectVersionOf } from "../../contract/projects/board-copies.ts";
+import { podProjectLabel, projectVersionLabel } from "../../contract/projects/membership.ts";
+import { projectResource } from "../../contract/projects/project.ts";
+import {
+  listGlobalServices,
+  listUnappliedServices,
+  type ProjectRevision,
+  readProjectRevision,
+} from "../../contract/projects/revisions.ts";
+import { type RolloutStatus, rolloutStateResource } from "../../contract/rollout-state.ts";
+import { valuesRecord } from "../../contract/values/stamped-copies.ts";
+import { annotateObject, patchMetadata, updateObject } from "../cached-writes.ts";
+import type { RolloutTools } from "../stages/rollout-driver.ts";
+import type { StampedWorkload, StamperResult } from "../values/stamped/values-stamper.ts";
+import {
+  buildRevision,
+  type Candidate,
+  describeCurrent,
+  findCurrentRevision,
+  findSameRevision,
+  identifyCandidate,
+  isAppliedSince,
+  isUnlabelled,
+  listAppliedMembers,
+  listSurplusRevisions,
+  planAdoptions,
+  readCandidate,
+} from "./plan-revision.ts";
+import type { ProjectGroup } from "./project-group.ts";
+import { memberView } from "./project-view.ts";
+
+/** Changes outside an apply become one revision if they follow each other within this time. */
+const restMs = 2_000;
+
+/** `written`: the group is outdated, and the write has queued the next reconcile. A number is the time until the next try. */
+export type Progress = "written" | number | undefined;
+
+export class RevisionMaker {
+  readonly #tools: RolloutTools;
+  readonly #keeper: RevisionKeeper<DaemonSet>;
+  /** The change that each Project waits with, by its key. */
+  readonly #resting = new Map<string, { readonly identity: string; readonly untilMs: number }>();
+
+  constructor(tools: RolloutTools) {
+    this.#tools = tools;
+    this.#keeper = new RevisionKeeper(tools.context, daemonSetResource, hashLabel);
+  }
+
+  forget(key: string): void {
+    this.#resting.delete(key);
+  }
+
+  /** Takes over what the DaemonSets had before the Project: their values, pins and pods. No pod restarts. */
+  async adopt(group: ProjectGroup, signal: AbortSignal): Promise<Progress> {
+    const { context } = this.#tools;
+    const { project } = group;
+    if (await this.#adoptRecords(group, signal)) return "written";
+    const adoptions = project.spec.current === undefined || group.pods.some(isUnlabelled) ? planAdoptions(group) : [];
+    if (adoptions.length === 0) return undefined;
+    const { applied, replicated, services: appliedServices } = this.#readCandidate(group);
+    const pins = new Map(readBoardPins(project));
+    const adopted = [];
+    for (const { services, pods, pins: own } of adoptions) {
+      const isSame = (other: readonly object[]) => canonicalJson(other) === canonicalJson(services);
+      const revision = group.revisions.find(({ template }) => isSame(listGlobalServices(template)));
+      if (revision === undefined) {
+        // Only what the last apply has made can be described by it.
+        const isApplied = isSame(appliedServices) && this.#isApplied(group);
+        const listed = services.map(({ name }) => ({ kind: "DaemonSet" as const, name, digest: "adopted" }));
+        const record = isApplied
+          ? applied
+          : { services: [...listed, ...applied.services.filter(({ kind }) => kind !== "DaemonSet")] };
+        await this.#create(group, { applied: record, replicated, services }, undefined, signal);
+        return "written";
+      }
+      adopted.push({ revision, pods });
+      for (const [board, pin] of own) pins.getOrInsert(board, { ...pin, version: revision.version });
+    }
+    const usual = adopted.at(-1)?.revision;
+    if (project.spec.current === undefined && usual !== undefined) {
+      const text = formatBoardPins(pins);
+      const annotations = { ...project.metadata.annotations, ...(text !== undefined && { [pinnedBoards.key]: text }) };
+      const spec = { ...project.spec, current: describeCurrent(group, usual) };
+      await updateObject(
+        context,
+        projectResource,
+        { ...project, metadata: { ...project.metadata, annotations }, spec },
+        signal,
+      );
+    }
+    const labelled = adopted.flatMap(({ revision, pods }) => pods.map((pod) => ({ pod, version: revision.version })));
+    await inParallel(labelled, writesMax, ({ pod, version }) => {
+      const labels = { [podProjectLabel]: project.metadata.name, [projectVersionLabel]: version };
+      return patchMetadata(context, podResource, pod, { labels }, signal);
+    });
+    return "written";
+  }
+
+  /** Makes the workloads' templates and values the current revision, once an apply is complete. */
+  async follow(group: ProjectGroup, status: RolloutStatus | undefined, signal: AbortSignal): Promise<Progress> {
+    if (!this.#isApplied(group)) return undefined;
+    const { context } = this.#tools;
+    const current = findCurrentRevision(group);
+    const stamped = await this.#stampValues(group, current, status, signal);
+    if (stamped.isPending) return stamped.recheckMs ?? "written";
+    const candidate = this.#readCandidate(group);
+    const known = findSameRevision(group, candidate);
+    const isApply = isAppliedSince(group, current);
+    const waitMs = this.#restsForMs(group, known === current || isApply ? undefined : candidate);
+    if (waitMs > 0) return waitMs;
+    const isInUse = (set: DaemonSet) => (stored: ApiObject) =>
+      group.revisions.some(
+        ({ version }) => group.findService(version, set.metadata.name)?.hash === versionOfPod(stored),
+      );
+    for (const set of listAppliedMembers(group))
+      await this.#keeper.syncRevisions(set, templateHash(set), isInUse(set), signal);
+    const changed = listAppliedMembers(group).find(
+      (set) => group.findService(current?.version, set.metadata.name)?.hash !== templateHash(set),
+    );
+    // The description is that of the last apply, and so not of a later change.
+    const { description: _, ...undescribed } = candidate.applied;
+    const revision =
+      known ??
+      (await this.#create(
+        group,
+        isApply ? candidate : { ...candidate, applied: undescribed },
+        isApply ? group.project : changed,
+        signal,
+      ));
+    const { project } = group;
+    const next = describeCurrent(group, revision);
+    if (canonicalJson(next) === canonicalJson(project.spec.current ?? {})) return stamped.recheckMs;
+    await updateObject(context, projectResource, { ...project, spec: { ...project.spec, current: next } }, signal);
+    return "written";
+  }
+
+  /** Copies the Project's pins to its DaemonSets, and deletes the revisions that nothing needs. */
+  async tidy(group: ProjectGroup, status: RolloutStatus | undefined, signal: AbortSignal): Promise<void> {
+    const { context } = this.#tools;
+    const pins = readBoardPins(group.project);
+    for (const [name, set] of group.members) {
+      const present = readBoardPins(set);
+      const wanted = Array.from(pins).flatMap(([board, { version }]) => {
+        const hash =
+          group.findRevision(version) === undefined
+            ? present.get(board)?.version
+            : group.findService(version, name)?.hash;
+        return hash === undefined ? [] : [[board, { version: hash }] as const];
+      });
+      if (
+        wanted.length === present.size &&
+        wanted.every(([board, { version }]) => present.get(board)?.version === version)
+      )
+        continue;
+      await annotateObject(
+        context,
+        daemonSetResource,
+        set,
+        { [pinnedBoards.key]: formatBoardPins(new Map(wanted)) ?? null },
+        signal,
+      );
+    }
+    const needed = new Set([
+      ...group.pods.map(projectVersionOf),
+      ...pins.values().map(({ version }) => version),
+      ...(group.project.status.boards?.changing?.map(({ workedWith }) => workedWith) ?? []),
+      ...[status?.good, status?.earlier, ...(status?.failures?.map(({ returnsTo }) => returnsTo) ?? [])],
+    ]);
+    for (const { object } of listSurplusRevisions(group, needed))
+      await context.client.remove(controllerRevisionResource, object, {}, signal);
+  }
+
+  /** Moves the record of each DaemonSet's values out of its own RolloutState, and deletes that. Returns whether there was one. */
+  async #adoptRecords({ members }: ProjectGroup, signal: AbortSignal): Promise<boolean> {
+    const { context, rollouts } = this.#tools;
+    for (const set of members.values()) {
+      const state = rollouts.findState(set);
+      if (state === undefined || controllerOf(state)?.uid !== set.metadata.uid) continue;
+      const record = state.metadata.annotations?.[valuesRecord.key];
+      if (record !== undefined)
+        await annotateObject(context, daemonSetResource, set, { [valuesRecord.key]: record }, signal);
+      await context.client.remove(rolloutStateResource, state, {}, signal);
+      await waitForDeletion(context.informers.for(rolloutStateResource), objectKey(state), state.metadata.uid, signal);
+      return true;
+    }
+    return false;
+  }
+
+  #isApplied(group: ProjectGroup): boolean {
+    const find = (kind: string, name: string) =>
+      kind === "DaemonSet" ? group.members.get(name) : this.#findDeployment(group, name);
+    return listUnappliedServices(group.project, find).length === 0;
+  }
+
+  #findDeployment({ project }: ProjectGroup, name: string) {
+    return this.#tools.context.informers.for(deploymentResource).cache.get(`${project.metadata.namespace}/${name}`);
+  }
+
+  #readCandidate(group: ProjectGroup): Candidate {
+    const listed = group.project.spec.services.filter(({ kind }) => kind === "Deployment");
+    return readCandidate(
+      group,
+      listed.flatMap(({ name }) => this.#findDeployment(group, name) ?? []),
+    );
+  }
+
+  /** Turns changed values into changed templates. */
+  async #stampValues(
+    group: ProjectGroup,
+    current: ProjectRevision | undefined,
+    status: RolloutStatus | undefined,
+    signal: AbortSignal,
+  ): Promise<StamperResult> {
+    const { context, stamper } = this.#tools;
+    const results = await Promise.all(
+      listAppliedMembers(group).map((set) => {
+        const hashIn = (version: string | undefined) => group.findService(version, set.metadata.name)?.hash;
+        const stamped: StampedWorkload = {
+          workload: set,
+          view: memberView(group, set),
+          status: { version: hashIn(current?.version) ?? templateHash(set), good: hashIn(status?.good) },
+          record: valuesRecord.read(set).value,
+          recordHolder: set,
+          update: (changes, author) =>
+            updateObject(context, daemonSetResource, { ...set, ...changes } as DaemonSet, signal, author),
+        };
+        return stamper.sync(stamped, signal);
+      }),
+    );
+    const recheckMs = shortestWaitMs(results.map((result) => result.recheckMs));
+    return { isPending: results.some(({ isPending }) => isPending), ...(recheckMs !== undefined && { recheckMs }) };
+  }
+
+  #restsForMs({ project }: ProjectGroup, change: Candidate | undefined): number {
+    const key = objectKey(project);
+    if (change === undefined) {
+      this.forget(key);
+      return 0;
+    }
+    const identity = identifyCandidate(change);
+    const nowMs = this.#tools.context.clock.monotonicMs();
+    if (this.#resting.get(key)?.identity !== identity) this.#resting.set(key, { identity, untilMs: nowMs + restMs });
+    return (this.#resting.get(key)?.untilMs ?? nowMs) - nowMs;
+  }
+
+  /** `changed` is the object whose last writer is the revision's author. */
+  async #create(
+    group: ProjectGroup,
+    candidate: Candidate,
+    changed: ApiObject | undefined,
+    signal: AbortSignal,
+  ): Promise<ProjectRevision> {
+    const { client, informers } = this.#tools.context;
+    const revision = buildRevision(group, candidate);
+    const fieldManager = nameRevisionManager(
+      { metadata: changed?.metadata ?? {}, spec: { template: {} } },
+      revision.revision,
+      undefined,
+    );
+    const written = await client.withQuery({ fieldManager }).create(controllerRevisionResource, revision, signal);
+    await informers.for(controllerRevisionResource).whenCaughtUp(written.metadata.resourceVersion, signal);
+    return readProjectRevision(written);
+  }
+}
