@@ -117,13 +117,14 @@ function summarizeServices(group: ProjectGroup, services: readonly ServiceVersio
   const isEverywhere = terms.some(
     ({ matchExpressions, matchFields }) => matchExpressions.length + matchFields.length === 0,
   );
-  // An empty term selects no board.
-  const nodeSelectorTerms = terms.length === 0 ? [{}] : terms;
+  // The API drops empty lists, which would change the hash. An empty term selects no board.
+  const withoutEmpty = (lists: object) => Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0));
+  const nodeSelectorTerms = terms.length === 0 ? [{}] : terms.map(withoutEmpty);
   return podTemplateSpecSchema.parse({
     metadata: { annotations: { [globalServices.key]: globalServices.text([...services]) } },
     spec: {
       containers: specs.flatMap(({ containers }) => containers.map(({ name, image }) => ({ name, image }))),
-      tolerations: unique(specs.flatMap(({ tolerations = [] }) => tolerations)),
+      ...withoutEmpty({ tolerations: unique(specs.flatMap(({ tolerations = [] }) => tolerations)) }),
       ...(!isEverywhere && {
         affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
       }),

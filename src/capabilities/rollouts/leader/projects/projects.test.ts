@@ -140,3 +140,17 @@ test("DaemonSets that ran before their Project get their revisions and keep thei
   for (const pod of await fleet.base.pods())
     expect(projectVersionOf(pod)).toBe(pod.spec.nodeName === "b2" ? old : usual);
 });
+
+test("a service runs only on its own boards, and a Project may lose its last one", async () => {
+  await fleet.applyProject({ printer: "v1" });
+  const set = { spec: { template: { spec: { nodeSelector: { ring: "canary" } } } } };
+  await fleet.applyServices({ printer: "v1" });
+  await fleet.small.client.mergePatch(daemonSetResource, { ...shop, name: "printer" }, set);
+  await fleet.runs("", "", "printer=v1", "");
+  await fleet.is("Complete");
+
+  await fleet.applyProject({});
+
+  await fleet.runs("");
+  await fleet.is("Complete");
+});
