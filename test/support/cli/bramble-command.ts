@@ -43,6 +43,7 @@ const noActions: CliActions & Partial<ActionsOfSets> = {
     commandSets.flatMap(({ actions = {} }) => Object.keys(actions)).map((name) => [name, unexpected]),
   ),
   offerLogins: async () => async () => {},
+  describeCommit: async () => undefined,
   warnOfSource,
   init: unexpected,
   join: unexpected,

@@ -23,7 +23,7 @@ const neverPruned = new Set([
 /** The kinds that are applied first and last, in dependency order. Others, such as ConfigMaps, come in between. */
 const firstKinds = [
   ...["Namespace", "CustomResourceDefinition", "ServiceAccount"],
-  ...["ClusterRole", "Role", "ClusterRoleBinding", "RoleBinding"],
+  ...["ClusterRole", "Role", "ClusterRoleBinding", "RoleBinding", "Project"],
 ];
 const lastKinds = ["DaemonSet", "Deployment", "StatefulSet", "ReplicaSet", "BoardJob", "CronJob", "Job", "Pod"];
 

@@ -159,8 +159,9 @@ export async function deleteApplication(
   for (const object of going) await deleteObject(send, object, { isDryRun: true });
   await releaseObjects(send, [...plan.kept.map(({ object }) => object), ...(data === "keep" ? plan.data : [])], going);
   // A Service without pods would raise an alert, and the pods keep their isolation until they have ended.
+  // Without the Project, the services that are left would roll out by themselves.
   const first = ["Ingress", "Service"].flatMap((kind) => going.filter((object) => object.kind === kind));
-  const last = going.filter(({ kind }) => kind === "NetworkPolicy");
+  const last = ["NetworkPolicy", "Project"].flatMap((kind) => going.filter((object) => object.kind === kind));
   for (const object of new Set([...first, ...going])) if (!last.includes(object)) await deleteObject(send, object);
   await waitForPods(session, plan);
   for (const object of last) await deleteObject(send, object);

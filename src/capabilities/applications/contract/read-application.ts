@@ -21,6 +21,7 @@ export const partResources = [
   "networkpolicies",
   "poddisruptionbudgets",
   "horizontalpodautoscalers",
+  "projects",
   "replicasets",
   "pods",
 ];

@@ -34,6 +34,8 @@ export interface ComposeActions {
   readAgeKeys(): Promise<AgeKeys>;
   /** Runs `docker build` or `podman build` with these arguments, and `input` on its standard input. */
   buildImage(args: readonly string[], input: string | undefined, signal: AbortSignal): Promise<void>;
+  /** Describes the git commit of a folder; undefined if it has none. */
+  describeCommit(folder: string): Promise<string | undefined>;
   /** Offers to store the logins that the project's images need. */
   readonly offerLogins: ApplyStep;
   /** Loads an image of this machine's engine into the fleet. */

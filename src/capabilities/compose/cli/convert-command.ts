@@ -26,13 +26,13 @@ export function addConvertCommand(program: Command, actions: CliActions & Compos
       if (projects.length === 0)
         throw new UsageError(`there is no compose.yaml in ${named.join(", ") || "this folder"}: name the file with -f`);
       const { printNotes, readProject } = await import("./read-project.ts");
+      const { sealProject } = await import("../contract/seal-project.ts");
       const texts: string[] = [];
       for (const project of projects) {
         const converted = (await readProject(project, flags, actions)).convert();
         printNotes(converted, io);
-        texts.push(
-          ...withoutSecretHashes(converted.objects.map(({ object }) => object)).map((object) => yamlText(object)),
-        );
+        const objects = withoutSecretHashes(converted.objects.map(({ object }) => object));
+        texts.push(...sealProject(objects.map((object) => ({ object }))).map(({ object }) => yamlText(object)));
       }
       io.verbatim.out(texts.join("---\n"));
     },

@@ -1,5 +1,6 @@
 /** Prepares a Compose project for `apply`, `diff` and `delete`, which then treat its objects like any others. */
 
+import { dirname, resolve } from "node:path";
 import { nodeResource } from "#api/kinds/node.ts";
 import { fullImageName } from "#api/rules/images/image-name.ts";
 import { loadedImageName } from "#api/rules/images/pod-images.ts";
@@ -29,6 +30,7 @@ interface ProjectFlags extends ComposeFlags {
   readonly forceConflicts: boolean;
   readonly fieldManager: string;
   readonly selector?: string;
+  readonly message?: string;
   /** Whether to build images. Otherwise the images already loaded are used. */
   readonly builds: boolean;
   readonly only?: ServiceChoice | undefined;
@@ -70,6 +72,8 @@ export async function prepareProject(
     isFile: isFileOnDisk,
     fieldManager: flags.fieldManager,
     only: flags.only,
+    message: flags.message,
+    commit: paths.input === undefined ? await actions.describeCommit(dirname(resolve(paths.paths[0]))) : undefined,
     namespaceAdvice: `name one of yours, as in -n ${session.namespace}`,
     build,
   });

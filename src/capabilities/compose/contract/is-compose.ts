@@ -7,7 +7,7 @@ export const composeFileNames = ["compose.yaml", "compose.yml", "docker-compose.
 /** The kinds of objects that a project may have, except its Namespace. */
 export const projectKinds: readonly string[] = [
   ...["Service", "ConfigMap", "Secret", "PersistentVolumeClaim", "Deployment", "DaemonSet"],
-  ...["Ingress", "NetworkPolicy", "Job", "Device"],
+  ...["Ingress", "NetworkPolicy", "Job", "Device", "Project"],
 ];
 
 /** Whether the file has `apiVersion` and `kind` among its top-level keys. */

@@ -11,6 +11,7 @@ export function composeCommands(
   return {
     actions: {
       buildImage: async (...given) => (await import("./build-image.ts")).buildImage(...given),
+      describeCommit: async (folder) => (await import("./describe-commit.ts")).describeCommit(folder),
       ...ofOthers,
       readAgeKeys: async () => (await import("#platform/host/age-keys.ts")).readAgeKeys(),
     },
@@ -18,7 +19,9 @@ export function composeCommands(
       inputFormat: composeFormat(actions),
       commands: {
         afterAnnotate(program) {
-          findCommand(program, ["apply"]).option("--no-build", "Compose: build no images, and use the loaded ones");
+          findCommand(program, ["apply"])
+            .option("--no-build", "Compose: build no images, and use the loaded ones")
+            .option("-m, --message <text>", "Compose: describes the revision; by default the git commit of the folder");
           addConvertCommand(program, actions, io);
           addComposeCommand(program, actions, io);
         },

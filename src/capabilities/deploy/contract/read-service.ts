@@ -7,7 +7,7 @@ import { configKey } from "#api/validation/names.ts";
 import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
 import { networkAnnotation, sizeLabel } from "#capabilities/compose/contract/annotations.ts";
 import { devicePrefix } from "#capabilities/devices/contract/device-names.ts";
-import { policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { noPolicyName, policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
 import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
 import { hostnameLabel, nodesAnnotation } from "#capabilities/rollouts/contract/values/variant.ts";
 import { splitShellWords } from "#lib/split-shell-words.ts";
@@ -119,7 +119,7 @@ function readBoards(deploy: Keys): { readonly choice: BoardChoice; readonly isGr
   const kind = deploy["mode"] === "global" ? "DaemonSet" : "Deployment";
   const placement = asKeys(deploy["placement"]);
   const { [nodesAnnotation]: label, [policyAnnotation]: policy, ...labels } = asPairs(deploy["labels"]);
-  const isGradual = kind === "DaemonSet" && policy === gradualPolicyName;
+  const isGradual = kind === "DaemonSet" && policy !== noPolicyName;
   const constraints = partition(asList(placement["constraints"]), (item) => {
     const [, key = hostnameLabel, sign, value] =
       /^node\.(?:hostname|labels\.([\w./-]+))\s*([=!]=)\s*([\w.-]+)$/.exec(readLiteral(item) ?? "") ?? [];
@@ -134,7 +134,8 @@ function readBoards(deploy: Keys): { readonly choice: BoardChoice; readonly isGr
     labels: withoutEmpty({
       ...labels,
       [nodesAnnotation]: written === undefined ? label : undefined,
-      [policyAnnotation]: isGradual ? undefined : policy,
+      [policyAnnotation]:
+        kind === "DaemonSet" && [noPolicyName, gradualPolicyName].includes(String(policy)) ? undefined : policy,
     }),
   });
   return { choice: { kind, ...toBoardChoice(selector, kind) }, isGradual, rest };

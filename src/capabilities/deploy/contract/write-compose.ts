@@ -1,11 +1,11 @@
 /** Writes the Compose file of a checked form. */
+
 import { Document, isMap, parseDocument } from "yaml";
 import { isPlainObject } from "#api/meta/schema.ts";
 import { type LabelRequirement, labelSelectorText } from "#api/selectors/label-selector.ts";
 import { networkAnnotation, sizeLabel } from "#capabilities/compose/contract/annotations.ts";
 import { deviceResourceName } from "#capabilities/devices/contract/device-names.ts";
-import { policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
-import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
+import { noPolicyName, policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
 import { hostnameLabel, nodesAnnotation } from "#capabilities/rollouts/contract/values/variant.ts";
 import { FieldError } from "#lib/errors.ts";
 import { sameJson } from "#lib/same-json.ts";
@@ -116,7 +116,7 @@ function buildDeployKeys(form: ImageForm): Keys {
     placement: needsSelector ? undefined : withoutEmpty({ constraints }),
     labels: {
       ...(needsSelector && { [nodesAnnotation]: formatSelector(form, requirements) }),
-      ...(kind === "DaemonSet" && form.isGradual && { [policyAnnotation]: gradualPolicyName }),
+      ...(kind === "DaemonSet" && !form.isGradual && { [policyAnnotation]: noPolicyName }),
     },
   });
 }

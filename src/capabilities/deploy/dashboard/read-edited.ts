@@ -13,7 +13,7 @@ import { nameKeptSecret, projectLabel } from "#capabilities/compose/contract/ann
 import { type KeptProject, readKeptProject } from "#capabilities/compose/contract/kept-project.ts";
 import { resolvePath } from "#capabilities/compose/contract/project-files.ts";
 import { rolloutPolicyName } from "#capabilities/rollouts/contract/annotations.ts";
-import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
+import { findProjectOf } from "#capabilities/rollouts/contract/history/read-history.ts";
 import type { ObjectPlace } from "#dashboard/routes.ts";
 import { decodeLeniently } from "#lib/text-of-bytes.ts";
 import { asKeys, secretsFile } from "../contract/compose-data.ts";
@@ -76,7 +76,8 @@ async function withLiveValues(form: ImageForm, workload: PlainObject, send: Send
     const written = env.find((variable) => variable.name === row.name)?.value;
     return { ...row, value: (written ? unescapeDollars(written) : stored.get(row.name)) ?? row.value };
   });
-  const isGradual = workload.kind === "DaemonSet" ? rolloutPolicyName(workload) === gradualPolicyName : form.isGradual;
+  const steered = workload.kind === "DaemonSet" ? ((await findProjectOf(send, workload)) ?? workload) : undefined;
+  const isGradual = steered === undefined ? form.isGradual : rolloutPolicyName(steered) !== undefined;
   return { ...form, image, variables, isGradual };
 }
 

@@ -8,7 +8,7 @@ interface Annotated {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
 }
 
-/** On a Deployment, DaemonSet or StatefulSet: `gradual`, or the name of a RolloutPolicy with stages and hours. */
+/** On a Project, Deployment, DaemonSet or StatefulSet: `gradual`, `none`, or the name of a RolloutPolicy with stages and hours. */
 export const policyAnnotation = "bramble.io/rollout-policy";
 /** On a Deployment, DaemonSet or StatefulSet: with `"true"`, a version that fails is undone. */
 export const autoRollbackAnnotation = "bramble.io/auto-rollback";
@@ -16,6 +16,12 @@ export const autoRollbackAnnotation = "bramble.io/auto-rollback";
 export const undoneAnnotation = "bramble.io/undone";
 /** On a DaemonSet or StatefulSet: with `"true"`, no further pod is replaced. A Deployment has `spec.paused`. */
 export const pausedAnnotation = "bramble.io/rollout-paused";
+/** The value of `policyAnnotation` that switches the default of global Compose services off. */
+export const noPolicyName = "none";
+
+/** A global Compose service leaves these to its Project. */
+export const steeringAnnotations: readonly string[] = [policyAnnotation, autoRollbackAnnotation, pausedAnnotation];
+
 /** The user's approval of a stage. Its value is the `status.approval` of the workload's RolloutState. */
 export const approvedAnnotation = "bramble.io/rollout-approved";
 
@@ -38,7 +44,8 @@ export function readBooleanAnnotation({ metadata }: Annotated, key: string): boo
 }
 
 export function rolloutPolicyName({ metadata }: Annotated): string | undefined {
-  return metadata.annotations?.[policyAnnotation]?.trim() || undefined;
+  const name = metadata.annotations?.[policyAnnotation]?.trim() || undefined;
+  return name === noPolicyName ? undefined : name;
 }
 
 /** Whether the fleet keeps a RolloutState for this workload. */

@@ -1,4 +1,5 @@
 /** Applies the objects of one revision, and prunes the removed ones. A refused object does not block the others. */
+
 import { ApiError, explainRefusal } from "#api/api-error.ts";
 import { findNeededValues } from "#api/requests/find-needed-values.ts";
 import { describeInstruction, findInstruction, listInstructions } from "#api/rules/manifests/foreign-instructions.ts";
@@ -10,7 +11,9 @@ import type { SendRequest } from "#api/send-request.ts";
 import { pathSegment } from "#api/validation/names.ts";
 import { isFailedComposeJob } from "#capabilities/compose/contract/failed-services.ts";
 import { mayAwaitNetworkOwner, networkRequest } from "#capabilities/compose/contract/networks.ts";
+import { isProjectObject } from "#capabilities/compose/contract/seal-project.ts";
 import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
+import { appliedAnnotation } from "#capabilities/rollouts/contract/projects/membership.ts";
 import type { EventDetails } from "#client/event-recorder.ts";
 import { objectKey } from "#client/object-cache.ts";
 import { isConflict } from "#client/refusal.ts";
@@ -47,6 +50,8 @@ interface Progress {
   readonly failures: string[];
   readonly undone: string[];
   readonly remarks: string[];
+  /** By `projectKeyOf`: the Compose projects whose revision is not applied, because it was undone or lacks an object. */
+  readonly halted: Map<string | undefined, "undone" | "refused">;
 }
 
 const attemptsMax = 5;
@@ -58,7 +63,14 @@ export async function applyRound(
   known: readonly string[] = [],
 ): Promise<Round> {
   const { source, settled } = options;
-  const progress: Progress = { kept: new Map(), uids: new Set(), failures: [...known], undone: [], remarks: [] };
+  const progress: Progress = {
+    kept: new Map(),
+    uids: new Set(),
+    failures: [...known],
+    undone: [],
+    remarks: [],
+    halted: new Map(),
+  };
   const places = new Map<string, PlacedObject>();
   for (const written of sortForApply(manifests)) {
     await options.pause();
@@ -73,6 +85,8 @@ export async function applyRound(
       await applyObject(options, manifest, located, progress);
     } catch (thrown) {
       const shown = kindAndName({ kind: manifest.object.kind, name: manifest.name });
+      if (["Project", "Secret", "ConfigMap"].includes(manifest.object.kind))
+        progress.halted.set(projectKeyOf(manifest.object), "refused");
       progress.failures.push(
         `${manifest.placeOf(findInvalidField(thrown))}: ${shown}: ${manifest.hideValues(describeRefusal(thrown, source))}`,
       );
@@ -162,6 +176,11 @@ async function applyObject(options: RoundOptions, manifest: FilledManifest, loca
       return;
     }
     refuseIfOwnedByOtherSource(options, ref, live);
+    if (isHalted(manifest.object, progress)) {
+      if (live !== undefined && hasApplied(options.source, ref)) keep(live);
+      progress.uids.add(live?.metadata.uid);
+      return;
+    }
     const isHeld = isOfHeldProject(options.held, manifest.object);
     const wanted = isHeld
       ? planHeldObject(options.held, manifest.object, live, hasApplied(options.source, ref))
@@ -180,6 +199,7 @@ async function applyObject(options: RoundOptions, manifest: FilledManifest, loca
         progress.undone.push(
           `${kindAndName({ ...ref, name: manifest.name })}: ${manifest.hideValues(why).replace(/\.$/, "")}`,
         );
+      if (why !== undefined && isProjectObject(wanted)) progress.halted.set(projectKeyOf(wanted), "undone");
       keep(object);
       progress.uids.add(object?.metadata.uid);
       return;
@@ -193,6 +213,17 @@ async function applyObject(options: RoundOptions, manifest: FilledManifest, loca
       } else if (!isConflict(thrown)) throw thrown;
     }
   }
+}
+
+function projectKeyOf(object: PlainObject): string | undefined {
+  const key = readProjectLabel(object);
+  return key && `${object.metadata.namespace}/${key}`;
+}
+
+/** The fleet's rollback leaves replicated services as they are. */
+function isHalted(object: PlainObject, { halted }: Progress): boolean {
+  const cause = object.metadata.annotations?.[appliedAnnotation] && halted.get(projectKeyOf(object) ?? "");
+  return cause === "refused" || (cause === "undone" && object.kind === "DaemonSet");
 }
 
 async function applyIfChanged(

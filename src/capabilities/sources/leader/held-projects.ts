@@ -2,13 +2,23 @@
  * A source converts a Compose project again only when its files change. If the converter makes other objects of the same
  * files, the project is *held*: it stays as it was applied, so that an upgrade restarts and prunes nothing. Pure.
  */
+
+import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
 import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { templateAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { appNameLabel } from "#capabilities/compose/contract/annotations.ts";
 import { lifecycleAnnotation } from "#capabilities/compose/contract/lifecycle.ts";
 import { hashWithSalt } from "#capabilities/compose/contract/salt-content.ts";
+import {
+  isEntryOf,
+  isProjectObject,
+  readProjectSpec,
+  withDigest,
+} from "#capabilities/compose/contract/seal-project.ts";
 import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
+import { steeringAnnotations } from "#capabilities/rollouts/contract/annotations.ts";
+import { appliedAnnotation, readAppliedDigest } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { formatAcceptCommand } from "../contract/annotations.ts";
 import type { AppliedProject, ManifestSource } from "../contract/manifest-source.ts";
 import { isAccepted, isWorkload, toApplyConfiguration } from "./plan.ts";
@@ -80,9 +90,33 @@ export function planHeldObject(
   if (live === undefined) return wasApplied ? object : undefined;
   const readHash = ({ metadata }: PlainObject) => metadata.annotations?.[templateAnnotation];
   if (!isWorkload(object) || readHash(toApplyConfiguration(object, undefined, "")) !== readHash(live)) return undefined;
-  // This annotation changes how running pods behave.
-  const { [lifecycleAnnotation.key]: _, ...others } = object.metadata.annotations ?? {};
-  const lifecycle = live.metadata.annotations?.[lifecycleAnnotation.key];
-  const annotations = { ...others, ...(lifecycle !== undefined && { [lifecycleAnnotation.key]: lifecycle }) };
+  const isKept = ([key]: readonly [string, string]) => heldAnnotations.includes(key);
+  const annotations = Object.fromEntries([
+    ...Object.entries(object.metadata.annotations ?? {}).filter((entry) => !isKept(entry)),
+    ...Object.entries(live.metadata.annotations ?? {}).filter(isKept),
+  ]);
   return { ...object, metadata: { ...object.metadata, annotations } };
+}
+
+/** These change how running pods behave, or how they are updated. */
+const heldAnnotations = [lifecycleAnnotation.key, appliedAnnotation, ...steeringAnnotations];
+
+/** Gives a held project's objects the digests that the fleet has, so that one which is created again fits the others. */
+export function keepDigests(own: readonly PlacedObject[], live: readonly PlainObject[]): readonly PlacedObject[] {
+  const findLive = (kind: string, name: string | undefined) =>
+    live.find((each) => each.kind === kind && each.metadata.name === name);
+  return own.map((each) => {
+    const { object } = each;
+    if (!isProjectObject(object)) {
+      const { services } = readProjectSpec(findLive("Project", readProjectLabel(object)));
+      const entry = services.find((service) => isEntryOf(service, object));
+      return entry === undefined ? each : { ...each, object: withDigest(object, entry.digest) };
+    }
+    const spec = readProjectSpec(object);
+    const services = spec.services.map((entry) => {
+      const workload = findLive(entry.kind, entry.name);
+      return workload === undefined ? entry : { ...entry, digest: readAppliedDigest(workload) };
+    });
+    return { ...each, object: { ...object, spec: { ...spec, services } } };
+  });
 }

@@ -7,6 +7,7 @@ import { formatTime, parseTime } from "#api/meta/time.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { sourceAnnotation, templateAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { shortRevision } from "#api/rules/manifests/short-revision.ts";
+import { isProjectObject } from "#capabilities/compose/contract/seal-project.ts";
 import { undoneAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { toOneLine } from "#lib/one-line.ts";
@@ -98,7 +99,8 @@ export function toApplyConfiguration(
   const { uid: _uid, resourceVersion: _version, managedFields: _managers, namespace: _, ...own } = manifest.metadata;
   const { [undoneAnnotation]: _undone, ...given } = own.annotations ?? {};
   const { spec } = manifest;
-  const template = isWorkload(manifest) && isPlainObject(spec) ? spec["template"] : undefined;
+  const field = isProjectObject(manifest) ? "services" : isWorkload(manifest) && "template";
+  const template = field && isPlainObject(spec) ? spec[field] : undefined;
   const annotations = {
     ...given,
     [sourceAnnotation]: sourceKey,
@@ -183,7 +185,7 @@ export function roundToCondition(shown: string, round: Round, passedOver: readon
     return {
       status: "False",
       reason: undoneReason,
-      message: `${shown} is applied, except for ${summarizeMessages(undone)}. Push a fix: the workload is left alone until its pod template or its values change`,
+      message: `${shown} is applied, except for ${summarizeMessages(undone)}. Push a fix: it is left alone until a pod template or its values change`,
     };
   const applied = objects.filter(({ leftOver }) => !leftOver).length;
   const count = `${applied} ${applied === 1 ? "object" : "objects"}`;

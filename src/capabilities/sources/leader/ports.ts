@@ -83,6 +83,8 @@ export interface PassedOver {
 export interface Snapshot {
   /** A commit, or a digest of a folder's manifests. */
   readonly revision: string;
+  /** The first line of the commit's message. */
+  readonly subject?: string;
   /** The repository and branch, or the board and folder. */
   readonly origin: string;
   readonly objects: readonly PlacedObject[];

@@ -39,16 +39,17 @@ export class ProjectSalts {
   }
 }
 
-/** Returns `objects`, in which those of the project with this key are salted. */
-export async function saltProject(
+/** Returns `objects`, in which those of the project with this key are salted, if there is a salt, and sealed. */
+export async function finishProject(
   objects: readonly PlacedObject[],
   key: string,
-  salt: string,
+  salt: string | undefined,
+  seal: (own: readonly PlacedObject[]) => readonly PlacedObject[],
 ): Promise<readonly PlacedObject[]> {
   const own = objects.filter(({ object }) => readProjectLabel(object) === key);
-  const salted = await saltContent(own, salt);
+  const finished = seal(salt === undefined ? own : await saltContent(own, salt));
   const replaced = new Map(
-    salted.map((each, index) => [own[index], { ...each, name: each.object.metadata.name ?? "" }]),
+    finished.map((each, index) => [own[index], { ...each, name: each.object.metadata.name ?? "" }]),
   );
   return objects.map((each) => replaced.get(each) ?? each);
 }

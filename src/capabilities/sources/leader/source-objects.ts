@@ -1,4 +1,5 @@
 /** Reads, applies and deletes single objects for a ManifestSource, with the rights of its ServiceAccount. */
+
 import { z } from "zod";
 import { apiPath } from "#api/api-path.ts";
 import type { ApiReply, ApiRequest, ApiTransport } from "#api/exchange.ts";
@@ -9,6 +10,7 @@ import { objectPath } from "#api/resource-path.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { sourceManager } from "#api/rules/manifests/plan-prune.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { isProjectObject } from "#capabilities/compose/contract/seal-project.ts";
 import { successBody } from "#client/reply.ts";
 import type { AppliedObject } from "../contract/manifest-source.ts";
 import { isWorkload } from "./plan.ts";
@@ -75,7 +77,7 @@ export class SourceObjects {
     live: PlainObject | undefined,
   ): Promise<{ readonly object: PlainObject; readonly warnings: readonly string[] }> {
     const pinned = live !== undefined &&
-      isWorkload(live) && { resourceVersion: await this.#takeOverFields(path, live) };
+      (isWorkload(live) || isProjectObject(live)) && { resourceVersion: await this.#takeOverFields(path, live) };
     const warnings: string[] = [];
     const send: SendRequest = async (request) => {
       const reply = await this.#reply(request);

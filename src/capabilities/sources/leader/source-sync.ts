@@ -13,7 +13,9 @@ import { type PlainObject, plainObjectSchema } from "#api/rules/manifests/manife
 import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
 import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { shortRevision } from "#api/rules/manifests/short-revision.ts";
+import { sealProject } from "#capabilities/compose/contract/seal-project.ts";
 import { parseWorkloads, workloadKinds } from "#capabilities/compose/contract/workload-data.ts";
+import { projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
 import { done, type Outcome } from "#client/controller.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { type EventDetails, EventRecorder } from "#client/event-recorder.ts";
@@ -27,7 +29,13 @@ import { sameJson } from "#lib/same-json.ts";
 import { type ManifestSource, manifestSourceResource, undoneReason } from "../contract/manifest-source.ts";
 import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
 import { applyRound, hasApplied, type RoundOptions } from "./apply-round.ts";
-import { buildProjectRecord, describeHeldProject, findHeldRecord, listUnreadRecords } from "./held-projects.ts";
+import {
+  buildProjectRecord,
+  describeHeldProject,
+  findHeldRecord,
+  keepDigests,
+  listUnreadRecords,
+} from "./held-projects.ts";
 import { type PlacementFacts, placeProjects } from "./place-projects.ts";
 import {
   buildSourceStatus,
@@ -46,7 +54,7 @@ import {
   type SourceProject,
   type SourceReader,
 } from "./ports.ts";
-import { ProjectSalts, saltProject } from "./project-salts.ts";
+import { finishProject, ProjectSalts } from "./project-salts.ts";
 import { type Namespace, nameProjectServices, type Separation, separateProjects } from "./separate-projects.ts";
 import { SourceObjects } from "./source-objects.ts";
 import { readSourceSecrets } from "./source-secrets.ts";
@@ -62,7 +70,7 @@ const projectRounds = new KeyedMutex();
 
 interface PlacedProject {
   readonly project: SourceProject;
-  /** The claims and workloads of its namespace. */
+  /** The claims, workloads and Projects of its namespace. */
   readonly live: readonly PlainObject[];
 }
 
@@ -238,7 +246,7 @@ export class SourceSync {
     });
   }
 
-  /** Decides which projects are held, and salts the `converted` objects. */
+  /** Decides which projects are held, and salts and seals the `converted` objects. */
   async #settleProjects(
     source: ManifestSource,
     snapshot: Snapshot,
@@ -247,6 +255,7 @@ export class SourceSync {
   ) {
     const held = new Map<string, ReadonlySet<string>>();
     const projects = listUnreadRecords(source, snapshot);
+    const commit = [shortRevision(snapshot.revision), snapshot.subject].filter(Boolean).join(" ");
     let objects = converted;
     for (const { project, live } of places) {
       const { key } = project;
@@ -259,7 +268,10 @@ export class SourceSync {
       const salt = await this.#salts.find(project, kept === undefined, signal);
       if (kept !== undefined) held.set(key, new Set(running.map(({ service }) => service)));
       projects.push(kept ?? (await buildProjectRecord(project, salt)));
-      if (salt !== undefined) objects = await saltProject(objects, key, salt);
+      const facts = { live, isSpared: () => !source.spec.prune, commit };
+      objects = await finishProject(objects, key, salt, (own) =>
+        kept === undefined ? sealProject(own, facts) : keepDigests(sealProject(own, facts), live),
+      );
     }
     return { held, projects, objects };
   }
@@ -280,7 +292,7 @@ export class SourceSync {
     return { namespace, sourceKey: objectKey(source), live, namespaceOwners, mayCreateNamespaces };
   }
 
-  /** Lists claims and workloads with the leader's rights, which the source may lack. Skips the cache, which may lag. */
+  /** Lists claims, workloads and Projects with the leader's rights, which the source may lack. Skips the cache, which may lag. */
   async #listClaimsAndWorkloads(namespace: string, signal: AbortSignal): Promise<readonly PlainObject[]> {
     const { client } = this.#context;
     const lists = await Promise.all([
@@ -289,6 +301,7 @@ export class SourceSync {
       client.list(daemonSetResource, { namespace }, signal),
       client.list(statefulSetResource, { namespace }, signal),
       client.list(jobResource, { namespace }, signal),
+      client.list(projectResource, { namespace }, signal),
     ]);
     return lists.flatMap(({ items }) => items.map((item) => plainObjectSchema.parse(item)));
   }

@@ -113,6 +113,11 @@ export class GitSession {
     };
   }
 
+  /** The first line of a fetched commit's message. */
+  async readSubject(commit: string): Promise<string> {
+    return (await this.#runForText(["log", "-1", "--format=%<(200,trunc)%s", commit])).trim();
+  }
+
   /** Whether `ancestor` is in the recent history of the fetched `commit`. */
   async isDescendant(commit: string, ancestor: string): Promise<boolean> {
     // Check the direct parents first: a commit lists them even if they have not been fetched.

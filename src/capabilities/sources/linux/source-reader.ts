@@ -137,9 +137,10 @@ async function readCommit(
   try {
     const revision = await session.fetch();
     prefix = `commit ${shortRevision(revision)} is not applied: `;
+    const subject = await session.readSubject(revision);
     const parsed = await parse(await session.readTree(revision));
     const isRewritten = after !== undefined && !(await isKnownDescendant(session, revision, after));
-    return { revision, origin: formatGitLocation(git), ...parsed, isRewritten };
+    return { revision, subject, origin: formatGitLocation(git), ...parsed, isRewritten };
   } catch (thrown) {
     // Discard the clone after a git failure, because an interrupted git leaves lock files and partial downloads.
     if (!(thrown instanceof SourceError && thrown.reason === "InvalidManifest")) await session.discard();

@@ -15,6 +15,7 @@ import { fetchWorkloads, restartWorkloads, type WaitFlags, waitUntilReady } from
 
 interface UpFlags extends ProjectChoice, WaitFlags {
   readonly build?: boolean;
+  readonly message?: string;
   readonly deps?: boolean;
   readonly forceRecreate?: boolean;
   readonly forceConflicts?: boolean;

@@ -37,6 +37,7 @@ function addUpCommand(compose: Command, act: Act): void {
   addWaitOptions(addServicesCommand(compose, "up", "apply the Compose file, and start its stopped services"))
     .option("-d, --detach", "always on; accepted as in Docker Compose")
     .option("--remove-orphans", "always on; accepted as in Docker Compose")
+    .option("-m, --message <text>", "describes the revision; by default the git commit of the project's folder")
     .option("--build", "build images; this is the default")
     .option("--no-build", "build no images, and use the loaded ones")
     .option("--no-deps", "leave out the services that the named ones depend on")

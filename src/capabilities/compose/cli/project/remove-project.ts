@@ -1,7 +1,9 @@
 /** `bramble compose down`: deletes a project's objects by their label. Its claims stay, unless `--volumes` is given. */
 
+import { pathOfObject } from "#api/api-path.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "#api/kinds/pod.ts";
+import { mergePatch, readObject } from "#api/requests/plain-objects.ts";
 import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
 import { isBoardClaim } from "#api/rules/applications/board-claim.ts";
 import { planPrune } from "#api/rules/manifests/plan-prune.ts";
@@ -18,6 +20,7 @@ import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { ignoreForbidden, listKind } from "../../contract/apply/live-objects.ts";
 import { readImageVolumeRecord } from "../../contract/image-volumes.ts";
 import { projectKinds } from "../../contract/is-compose.ts";
+import { isEntryOf, isProjectObject, readProjectSpec } from "../../contract/seal-project.ts";
 import { externalAnnotation, isClaimUsedBy, readConvertedName } from "../../contract/separate-project.ts";
 import { type DataWorkload, isClaimObject, parseWorkloads, workloadKinds } from "../../contract/workload-data.ts";
 import type { ComposeActions } from "../compose-options.ts";
@@ -49,12 +52,16 @@ export async function removeProject(
   const workloads = isWhole ? parseWorkloads(project.objects) : chooseWorkloads(project, names);
   const isOfService = ({ metadata }: PlainObject) =>
     isWhole || workloads.some(({ service }) => service === metadata.labels?.[appNameLabel]);
-  const others = (await listOtherObjects(session, project)).filter(isOfService);
+  const listed = await listOtherObjects(session, project);
+  const stored = listed.find(isProjectObject);
+  const others = listed.filter((object) => object !== stored && isOfService(object));
   if (isWhole) others.push(...(await findKeptSecret(session, project)));
+  const isLast = workloads.length === parseWorkloads(project.objects).length;
+  const last = stored !== undefined && isLast ? [stored] : [];
   const claims = project.objects
     .filter(isClaimObject)
     .filter((claim) => isOfService(claim) || isClaimUsedBy(claim, workloads));
-  if (workloads.length + others.length + claims.length === 0) {
+  if (workloads.length + others.length + claims.length + last.length === 0) {
     session.io.err(`Warning: the fleet has no project ${project.name}: see \`bramble compose ls --all\`\n`);
     return;
   }
@@ -83,16 +90,26 @@ export async function removeProject(
     } as const;
     if (objects.length > 0) await deleteObjects(session, [], objects, options);
   };
+  if (stored !== undefined && !isLast && !dryRun) await removeEntries(session, stored, workloads);
   await remove(workloads.map(({ object }) => object));
   // The pods keep their names, files and isolation until they have ended.
   await waitUntilEnded(session, workloads, dryRun ? [] : pods, flags);
-  await remove([...others, ...volumes]);
+  await remove([...others, ...volumes, ...last]);
   const kept = summarizeClaims(
     claims.filter((claim) => !volumes.includes(claim) && !isBoardClaim(claim.metadata.name)),
   );
   if (kept.length > 0) session.io.out(`The data stays in these claims of ${project.namespace}: ${kept.join(", ")}\n`);
   if (isWhole && !dryRun && volumes.length > 0)
     session.io.out(`${describeWayBack({ name: projectNameFromKey(project.key), namespace: project.namespace })}\n`);
+}
+
+/** The Project makes no revision while it lists a workload that is missing. The next apply may overwrite this manager. */
+async function removeEntries({ request }: ObjectSession, project: PlainObject, workloads: readonly DataWorkload[]) {
+  const path = pathOfObject(project);
+  const services = readProjectSpec(await readObject(request, path)).services.filter(
+    (entry) => !workloads.some(({ object }) => isEntryOf(entry, object)),
+  );
+  await mergePatch(request, path, { spec: { services } }, { fieldManager: "bramble-patch" });
 }
 
 /** A folder that no claim has taken over yet cannot be deleted from here. */

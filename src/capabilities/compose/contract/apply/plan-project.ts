@@ -6,6 +6,8 @@ import { orderContainers, setStopped } from "#api/requests/steer-workload.ts";
 import { hasStopOrder } from "#api/rules/container-order.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { readWorkloadState } from "#api/rules/workload-state.ts";
+import { matchesRequirements } from "#api/selectors/label-selector.ts";
+import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
 import { warn } from "#api/typed-requests.ts";
 import type { ConvertOptions } from "../convert/conversion.ts";
@@ -13,6 +15,7 @@ import type { Converted } from "../convert/convert-project.ts";
 import { adaptProjectToNamespace, type FitOptions, findServiceNames } from "../convert/fit-project.ts";
 import { keepServices, type ServiceChoice } from "../convert/some-services.ts";
 import { keepProject } from "../kept-project.ts";
+import { sealProject } from "../seal-project.ts";
 import { parseWorkloads } from "../workload-data.ts";
 import { chooseSalt, withSalt } from "./choose-salt.ts";
 import { refuseDataLoss, warnOfVolumesElsewhere } from "./data-loss.ts";
@@ -43,6 +46,9 @@ export interface PlanOptions extends Partial<Omit<FitOptions, "live">> {
   readonly namespaceAdvice?: string;
   /** False for kept files that a user of the namespace may have written: see `findBorrowedRights`. */
   readonly isTrusted?: boolean;
+  /** As for `sealProject`. */
+  readonly message?: string | undefined;
+  readonly commit?: string | undefined;
   /** Builds the images, once the project is known to fit. Returns their versions by their full names. */
   readonly build?: () => Promise<ReadonlyMap<string, string>>;
 }
@@ -83,7 +89,14 @@ export async function planProject(
   await refuseDataLoss(session, converted, { fieldManager, isForced, force });
   await warnOfVolumesElsewhere(session, converted, live);
   await refuseForbiddenPolicies(session, converted, fieldManager);
-  const allowed = converted.objects.filter(({ object }) => object.kind !== forbidden?.kind);
+  const { message, commit } = options;
+  const scope = parseLabelSelector(converted.selector);
+  const isSpared = ({ metadata }: PlainObject) =>
+    !scope.ok || !matchesRequirements(scope.requirements, metadata.labels);
+  const allowed = sealProject(
+    converted.objects.filter(({ object }) => object.kind !== forbidden?.kind),
+    { live, isSpared, message, commit },
+  );
   const objects = allowed.map(({ object }) => object);
   const workloads = parseWorkloads(live).flatMap(({ project, object }) => (project === converted.key ? object : []));
   return {

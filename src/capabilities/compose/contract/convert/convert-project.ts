@@ -17,6 +17,7 @@ import { addNetworkPolicies } from "./network-policies.ts";
 import { placementFields, placePods } from "./placement.ts";
 import { warnOfNetworkSettings } from "./project-networks.ts";
 import { publishPorts, readPorts } from "./published-ports.ts";
+import { readSteeringLabels } from "./steering-labels.ts";
 import { expandSwarmTemplates } from "./swarm-templates.ts";
 import { addIngresses, isRedundantTraefik } from "./traefik.ts";
 import { warnOfUnreadKeys } from "./without-effect.ts";
@@ -36,7 +37,7 @@ export interface Converted {
   readonly services: readonly string[];
   /** The names of the services whose profiles are not active. */
   readonly inactive: readonly string[];
-  /** The generated objects, in dependency order. */
+  /** The generated objects, in dependency order. The Project lists no service until `sealProject`. */
   readonly objects: readonly ConvertedObject[];
   readonly notes: readonly Note[];
   /** The label selector for pruning objects that are not in `objects`. It excludes services of inactive profiles. */
@@ -90,6 +91,9 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
   addIngresses(pods, conversion);
   refuseDuplicateNames(pods);
   addWorkloads(fieldsByPod, conversion);
+  const annotations = readSteeringLabels(pods, conversion);
+  const whole = { name: projectKey, origin: "the project", at: project.model.at, annotations };
+  conversion.add({ apiVersion: "bramble.io/v1", kind: "Project", ...whole }, {});
   warnOfNetworkSettings(pods, conversion);
   warnOfUnreadKeys(conversion);
   const inactive = project.inactive

@@ -1,9 +1,5 @@
 /** How a service is updated: `deploy.update_config`, and the labels that are settings of its workload. */
-import {
-  autoRollbackAnnotation,
-  pausedAnnotation,
-  policyAnnotation,
-} from "#capabilities/rollouts/contract/annotations.ts";
+import { autoRollbackAnnotation, steeringAnnotations } from "#capabilities/rollouts/contract/annotations.ts";
 import { restartAnnotation } from "#capabilities/rollouts/contract/values/variant.ts";
 import { parseDurationSeconds } from "../units.ts";
 import type { Value } from "../value.ts";
@@ -11,12 +7,7 @@ import type { Conversion, Fields } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 /** These have an effect only on a workload, so they go there from a service's `labels` too, and not into its pods. */
-export const workloadLabels: readonly string[] = [
-  policyAnnotation,
-  autoRollbackAnnotation,
-  pausedAnnotation,
-  restartAnnotation,
-];
+export const workloadLabels: readonly string[] = [...steeringAnnotations, restartAnnotation];
 
 /** The annotations of the pod's workload, unless that is a Job. */
 export function readUpdateAnnotations(pod: DraftPod, conversion: Conversion): Fields {
@@ -49,7 +40,7 @@ function listWorkloadLabels({ services, main }: DraftPod): Value[] {
 }
 
 /** Whether one of the pod's services has `failure_action: rollback`. */
-function asksForRollback({ services }: DraftPod, conversion: Conversion): boolean {
+export function asksForRollback({ services }: DraftPod, conversion: Conversion): boolean {
   const actions = services.flatMap((service) => service.get("deploy", "update_config", "failure_action") ?? []);
   for (const action of actions) {
     if (!["rollback", "pause", "continue"].includes(action.text()))

@@ -3,7 +3,7 @@
 import { describeInstruction, findInstruction, listInstructions } from "#api/rules/manifests/foreign-instructions.ts";
 import { labelKey } from "#api/validation/names.ts";
 import { devicePrefix } from "#capabilities/devices/contract/device-names.ts";
-import { contentAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { contentAnnotation, steeringAnnotations } from "#capabilities/rollouts/contract/annotations.ts";
 import { questionAnnotations } from "#capabilities/rollouts/contract/busy/annotations.ts";
 import { assert } from "#lib/assert.ts";
 import { contentVersion } from "#lib/content-version.ts";
@@ -80,7 +80,7 @@ function addWorkload(
 ): void {
   const { main, name, replicas } = pod;
   if (job !== undefined) warnOfJobLabels(pod, conversion);
-  const annotations = {
+  const annotations: Record<string, unknown> = {
     ...(job === undefined && readUpdateAnnotations(pod, conversion)),
     ...Object.fromEntries(listSharedUpdateLimits(pod)),
     ...Object.fromEntries(
@@ -91,6 +91,8 @@ function addWorkload(
     ...added,
     [dataPlaceAnnotation]: bindMountLocation(pod, conversion),
   };
+  // The Project has these.
+  if (pod.isGlobal && job === undefined) for (const key of steeringAnnotations) delete annotations[key];
   const object = { origin: `the service ${main.key}`, at: main.at, app: name, annotations };
   if (job !== undefined) {
     const count = replicas === 1 ? undefined : replicas;

@@ -15,6 +15,11 @@ interface Marked {
 /** On a workload of a Project: the digest of its last apply, which the Project lists too. */
 export const appliedAnnotation = "bramble.io/applied";
 
+/** A workload from before its Project has no digest, and is listed with this function's word until it is applied. */
+export function readAppliedDigest({ metadata }: Marked): string {
+  return metadata.annotations?.[appliedAnnotation] ?? "none";
+}
+
 /** Returns the name of the Project whose revisions this DaemonSet follows. Any other workload has a rollout of its own. */
 export function projectOfSet({ kind, metadata: { labels, annotations } }: Marked): string | undefined {
   return kind === "DaemonSet" && annotations?.[appliedAnnotation] !== undefined

@@ -10,7 +10,7 @@ import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
 import { templateOf } from "#api/rules/template-revision.ts";
 import { lifetimes } from "#lib/lifetimes.ts";
 import { memoize } from "#lib/memoize.ts";
-import { appliedAnnotation, podProjectLabel } from "./membership.ts";
+import { appliedAnnotation, podProjectLabel, readAppliedDigest } from "./membership.ts";
 import { appliedShape, type Project } from "./project.ts";
 
 const serviceVersionSchema = z.object({
@@ -101,6 +101,9 @@ export function listUnappliedServices(
   findWorkload: (kind: "DaemonSet" | "Deployment", name: string) => AppliedWorkload | undefined,
 ): string[] {
   return spec.services
-    .filter(({ kind, name, digest }) => findWorkload(kind, name)?.metadata.annotations?.[appliedAnnotation] !== digest)
+    .filter(({ kind, name, digest }) => {
+      const workload = findWorkload(kind, name);
+      return workload === undefined || readAppliedDigest(workload) !== digest;
+    })
     .map(({ name }) => name);
 }

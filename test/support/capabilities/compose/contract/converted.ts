@@ -1,9 +1,11 @@
 /** Converts a project that a test defines inline. */
+
 import type { ConvertOptions } from "#capabilities/compose/contract/convert/conversion.ts";
 import { convertProject } from "#capabilities/compose/contract/convert/convert-project.ts";
 import { loadProject, type ProjectRequest } from "#capabilities/compose/contract/load/load-project.ts";
 import { formatNote } from "#capabilities/compose/contract/notes.ts";
 import { filesInMemory } from "#capabilities/compose/contract/project-files.ts";
+import { sealProject } from "#capabilities/compose/contract/seal-project.ts";
 
 /** By their paths from the project's folder `/srv/home`. */
 export type TestFiles = Readonly<Record<string, string | Uint8Array>>;
@@ -30,10 +32,11 @@ export function convertToPod(file: string) {
 
 export function converted(given: string | TestFiles, options: ConvertOptions = {}) {
   const { objects, notes, selector } = convertProject(loaded(given), options);
-  const all = objects.map(({ object }) => JSON.parse(JSON.stringify(object)));
+  const all = sealProject(objects).map(({ object }) => JSON.parse(JSON.stringify(object)));
   const find = (kind: string, name: string) => all.find((each) => each.kind === kind && each.metadata.name === name);
   const template = (app: string) =>
     all.find((each) => each.spec?.template?.metadata.labels["app.kubernetes.io/name"] === app).spec.template;
-  const names = all.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+  // Every project has a Project.
+  const names = all.filter(({ kind }) => kind !== "Project").map(({ kind, metadata }) => `${kind} ${metadata.name}`);
   return { all, names, find, template, selector, notes: notes.map(formatNote) };
 }
