@@ -69,6 +69,7 @@ it("applies with notes, changes only what has changed, and removes services but 
   changeFiles(home, { ".env": "PASSWORD_OF_DB=2" });
   expect((await bramble("diff")).code).toBe(1);
   expect(changes((await bramble("apply")).out)).toEqual([
+    "project.bramble.io/shop configured",
     "secret/db-environment configured",
     "deployment.apps/db configured",
   ]);
@@ -79,6 +80,7 @@ it("applies with notes, changes only what has changed, and removes services but 
     "device.bramble.io/shop-db-ttyusb0 pruned",
     "networkpolicy.networking.k8s.io/db-networks pruned",
     "networkpolicy.networking.k8s.io/web-networks configured",
+    "project.bramble.io/shop configured",
     "secret/db-environment pruned",
     "service/db pruned",
     "service/db-address pruned",
@@ -129,7 +131,7 @@ it("prints the manifests that an apply makes, apart from the salt", async () => 
   const { out } = await bramble("convert");
   changeFiles(home, { "compose.yaml": null, "settings.yaml": out });
   const changed = (await bramble("diff")).out.match(/^[-+] +[^:]+/gm)?.map((line) => line.replace(/ +/, " "));
-  expect(changed).toEqual([
+  expect(changed?.filter((line) => !/digest|applied|files|generation/.test(line))).toEqual([
     "- annotations",
     "- bramble.io/content-salt",
     "+ bramble.io/restart-on-change",

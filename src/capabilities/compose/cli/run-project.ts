@@ -72,8 +72,7 @@ export async function prepareProject(
     isFile: isFileOnDisk,
     fieldManager: flags.fieldManager,
     only: flags.only,
-    message: flags.message,
-    commit: paths.input === undefined ? await actions.describeCommit(dirname(resolve(paths.paths[0]))) : undefined,
+    description: flags.message ?? (paths.input ? undefined : await actions.describeCommit(dirname(resolve(paths.paths[0])))),
     namespaceAdvice: `name one of yours, as in -n ${session.namespace}`,
     build,
   });

@@ -23,10 +23,8 @@ export interface SealFacts {
   readonly live?: readonly PlainObject[];
   /** Whether the apply leaves a live workload alone that the objects lack, as it does that of another profile. */
   readonly isSpared?: (workload: PlainObject) => boolean;
-  /** Describes the revision, whether or not anything has changed. */
-  readonly message?: string | undefined;
-  /** Describes the revision only if something has changed, so that a new commit alone makes none. */
-  readonly commit?: string | undefined;
+  /** It counts only if something has changed, so that a new commit alone writes nothing. */
+  readonly description?: string | undefined;
   /** Names the Secret with the files. It is told whether the services are those of the stored Project. */
   readonly nameFiles?: (hasSameServices: boolean) => string | undefined;
 }
@@ -49,7 +47,7 @@ export function isEntryOf({ kind, name }: ProjectService, workload: PlainObject)
 /** Returns the entries of one project with sealed objects. They must be salted already, or have no hashes of Secrets. */
 export function sealProject<Entry extends { readonly object: PlainObject }>(
   entries: readonly Entry[],
-  { live = [], isSpared = () => false, message, commit, nameFiles }: SealFacts = {},
+  { live = [], isSpared = () => false, description, nameFiles }: SealFacts = {},
 ): Entry[] {
   const objects = entries.map(({ object }) => object);
   const project = objects.find(isProjectObject);
@@ -70,7 +68,7 @@ export function sealProject<Entry extends { readonly object: PlainObject }>(
   const services = [...applied, ...staying].sort((one, other) => (one.name < other.name ? -1 : 1));
   const hasSameServices = stored !== undefined && sameJson(services, before.services);
   const files = nameFiles?.(hasSameServices);
-  const text = message ?? (hasSameServices && files === before.files ? before.description : commit);
+  const text = hasSameServices && files === before.files ? before.description : description;
   const spec = {
     services,
     ...(text && { description: toOneLine(text, descriptionLengthMax) }),

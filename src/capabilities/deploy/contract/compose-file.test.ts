@@ -189,15 +189,15 @@ describe("an edit", () => {
     return writeCompose(checkForm({ ...form, ...change(form) }, fleet), { compose, form }).compose;
   }
 
-  it("turns gradual updates off and on, and gives them to no application that had none", () => {
+  it("turns gradual updates off and on, and keeps another policy", () => {
     const { compose } = write({ placement: "all" });
-    expect(compose).toContain("bramble.io/rollout-policy: gradual");
+    expect(compose).not.toContain("rollout-policy");
     expect(write({ placement: "anywhere" }).compose).not.toContain("rollout-policy");
     const without = edit(compose, () => ({ isGradual: false }));
     expect(without).toBe(write({ placement: "all", isGradual: false }).compose);
-    expect(edit(without, () => ({ image: "web:2" }))).not.toContain("rollout-policy");
+    expect(edit(without, () => ({ image: "web:2" }))).toContain("bramble.io/rollout-policy: none");
     expect(edit(without, () => ({ isGradual: true }))).toBe(compose);
-    const own = compose.replace("gradual", "careful");
+    const own = without.replace("none", "careful");
     expect(edit(own, () => ({ image: "web:2" }))).toBe(own.replace("web:1", "web:2"));
   });
 

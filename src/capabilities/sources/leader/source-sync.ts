@@ -255,7 +255,7 @@ export class SourceSync {
   ) {
     const held = new Map<string, ReadonlySet<string>>();
     const projects = listUnreadRecords(source, snapshot);
-    const commit = [shortRevision(snapshot.revision), snapshot.subject].filter(Boolean).join(" ");
+    const description = [shortRevision(snapshot.revision), snapshot.subject].filter(Boolean).join(" ");
     let objects = converted;
     for (const { project, live } of places) {
       const { key } = project;
@@ -268,7 +268,7 @@ export class SourceSync {
       const salt = await this.#salts.find(project, kept === undefined, signal);
       if (kept !== undefined) held.set(key, new Set(running.map(({ service }) => service)));
       projects.push(kept ?? (await buildProjectRecord(project, salt)));
-      const facts = { live, isSpared: () => !source.spec.prune, commit };
+      const facts = { live, isSpared: () => !source.spec.prune, description };
       objects = await finishProject(objects, key, salt, (own) =>
         kept === undefined ? sealProject(own, facts) : keepDigests(sealProject(own, facts), live),
       );

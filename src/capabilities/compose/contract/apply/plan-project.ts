@@ -46,9 +46,8 @@ export interface PlanOptions extends Partial<Omit<FitOptions, "live">> {
   readonly namespaceAdvice?: string;
   /** False for kept files that a user of the namespace may have written: see `findBorrowedRights`. */
   readonly isTrusted?: boolean;
-  /** As for `sealProject`. */
-  readonly message?: string | undefined;
-  readonly commit?: string | undefined;
+  /** Describes the revision. */
+  readonly description?: string | undefined;
   /** Builds the images, once the project is known to fit. Returns their versions by their full names. */
   readonly build?: () => Promise<ReadonlyMap<string, string>>;
 }
@@ -89,13 +88,13 @@ export async function planProject(
   await refuseDataLoss(session, converted, { fieldManager, isForced, force });
   await warnOfVolumesElsewhere(session, converted, live);
   await refuseForbiddenPolicies(session, converted, fieldManager);
-  const { message, commit } = options;
+  const { description } = options;
   const scope = parseLabelSelector(converted.selector);
   const isSpared = ({ metadata }: PlainObject) =>
     !scope.ok || !matchesRequirements(scope.requirements, metadata.labels);
   const allowed = sealProject(
     converted.objects.filter(({ object }) => object.kind !== forbidden?.kind),
-    { live, isSpared, message, commit },
+    { live, isSpared, description },
   );
   const objects = allowed.map(({ object }) => object);
   const workloads = parseWorkloads(live).flatMap(({ project, object }) => (project === converted.key ? object : []));

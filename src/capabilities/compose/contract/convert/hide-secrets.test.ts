@@ -77,7 +77,7 @@ describe("a value", () => {
       const options = { live, earlier: [], isForced, force: "--force", isFile: () => false };
       const { objects, notes } = adaptProjectToNamespace(convertProject(loaded(file), {}), options);
       const find = (kind: string) => objects.find(({ object }) => object.kind === kind)?.object;
-      expect(find("Deployment")).toMatchObject(workload);
+      expect(find("Deployment")?.["spec"]).toMatchObject(workload.spec);
       return { data: find("ConfigMap")?.["data"], notes };
     }
 

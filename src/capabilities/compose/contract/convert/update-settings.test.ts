@@ -37,3 +37,34 @@ it.each([
 ])("warns of {%s}", (keys, text) => {
   expect(convert(keys).notes).toEqual([expect.stringContaining(text)]);
 });
+
+const policyKey = "bramble.io/rollout-policy";
+
+function convertGlobal(labels: Readonly<Record<string, object>>) {
+  const services = Object.entries(labels).map(([name, own]) => [name, { image: name, deploy: { mode: "global" }, ...own }]);
+  const { find } = converted(JSON.stringify({ services: Object.fromEntries(services) }));
+  return { project: find("Project", "home"), till: find("DaemonSet", "till") };
+}
+
+const withPolicy = (name: string) => ({ labels: { [policyKey]: name } });
+
+it.each([
+  [{ till: {}, db: {} }, "gradual"],
+  [{ till: withPolicy("none"), db: {} }, "none"],
+  [{ till: withPolicy("careful"), db: {}, screen: withPolicy("careful") }, "careful"],
+  [{ till: {}, db: { ...withPolicy("careful"), profiles: ["other"] } }, "careful"],
+])("gives the policy of global services to their Project: %j", (labels, expected) => {
+  const { project, till } = convertGlobal(labels);
+  expect(project.metadata.annotations).toEqual({ [policyKey]: expected });
+  expect(JSON.stringify(till)).not.toContain(policyKey);
+});
+
+it("refuses global services with different policies, and names them", () => {
+  expect(() => convertGlobal({ till: withPolicy("careful"), db: withPolicy("none"), screen: withPolicy("careful") })).toThrow(
+    /"careful" for (till, screen|screen, till).* write one value/,
+  );
+});
+
+it("gives a project without global services no policy", () => {
+  expect(converted("services: {a: {image: a}}").find("Project", "home").metadata.annotations).toBeUndefined();
+});
