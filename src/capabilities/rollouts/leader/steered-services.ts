@@ -9,6 +9,9 @@ import { approvedAnnotation, pausedAnnotation } from "../contract/annotations.ts
 import { projectOfSet } from "../contract/projects/membership.ts";
 import { projectResource } from "../contract/projects/project.ts";
 
+/** The field manager of the pins that the leader copies from a Project. */
+export const pinCopyManager = "project-pins";
+
 /** The command for each annotation, and the one for its removal. Only pins are copied, so only their removal matters. */
 const verbs = [
   { key: pinnedBoards.key, set: "pin", remove: "unpin" },
@@ -21,7 +24,7 @@ export const refuseSteeredService: ValidatingStep = (_, request) => {
   const { resource, subresource, namespace, name, object, oldObject } = request;
   if (object === undefined || oldObject === undefined || subresource) return undefined;
   const project = projectOfSet(object);
-  if (project === undefined || isByFleet(request)) return undefined;
+  if (project === undefined || isByFleet(request) || request.query["fieldManager"] === pinCopyManager) return undefined;
   for (const { key, set, remove } of verbs) {
     const read = ({ metadata }: ApiObject) => metadata.annotations?.[key];
     const verb = read(object) === undefined ? remove : set;

@@ -54,7 +54,7 @@ test("a crashing service takes its whole revision back after one board, to the e
   expect(fleet.base.reached.get("v2")?.size).toBe(1);
   const { spec, metadata } = await fleet.project();
   expect(spec).toMatchObject({ current: { revision: 1 }, services: [{ digest: "v1" }, { digest: "v1" }] });
-  expect(metadata.annotations?.["bramble.io/undone"]).toContain("the container till crashed");
+  expect(metadata.annotations?.["bramble.io/undone"]).toContain("revision 2 failed on b1");
   const db = await fleet.small.client.get(daemonSetResource, { ...shop, name: "db" });
   expect(db.spec.template.spec.containers[0]?.image).toBe("v1");
   expect((await fleet.revisions()).map(({ revision }) => revision)).toEqual([1, 2]);
@@ -124,7 +124,7 @@ test("a change of one DaemonSet is a revision of the whole Project", async () =>
 test("DaemonSets that ran before their Project get their revisions and keep their pins without a restart", async () => {
   await fleet.applyServices({ db: "v1", till: "v1" });
   await fleet.runs("db=v1 till=v1");
-  const annotations = { "bramble.io/pinned-boards": '[{"boards":["b2"],"revision":1}]' };
+  const annotations = { "bramble.io/pinned-boards": '[{"boards":["b2"],"revision":1}]', "bramble.io/applied": null };
   await fleet.small.client.mergePatch(daemonSetResource, { ...shop, name: "till" }, { metadata: { annotations } });
   await fleet.applyServices({ till: "v2" });
   await fleet.runs("db=v1 till=v2", "db=v1 till=v1");

@@ -262,7 +262,9 @@ function describeStageWait({ entry, waitMs, lostMs }: WorkloadStage, obstacle: O
       return { message: `${subject} waits up to ${limit} for boards that went offline with this version: ${boards}` };
     }
     case "watched":
-      return { message: `${subject} waits until its pods have been Ready for ${shortDuration(waitMs)}` };
+      return {
+        message: `${subject} waits until its pods have been Ready for ${waitMs > 0 ? shortDuration(waitMs) : "a moment"}`,
+      };
     default: {
       const lost = members.filter((member) => hasVanished(member) && (member.pod ?? member.old) !== undefined);
       if (lost.length > 1) return waits.vanished(subject, boardOrMemberNames(lost));
