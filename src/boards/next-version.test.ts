@@ -40,6 +40,15 @@ it("the pod refers to the next pod's pins and pull Secrets, beside its own", () 
   expect(referencesOf(announced)).toEqual([{ kind: "Secret", name: "farm" }]);
 });
 
+it("a Project's speaker refers to those of every pod that the turn starts", () => {
+  const images = [{ image: "sensor:latest", policy: "Always" }];
+  const sibling = { images, pullSecrets: ["shed"], successor: { controllerUID: "set", revision: "three" } };
+  const next = { version: "shop", images: [], pullSecrets: ["farm"], siblings: [sibling] };
+  const announced = podOf("one", { [nextVersionAnnotation]: JSON.stringify(next) });
+  expect(pinKeysOf(announced)).toEqual([...pinKeysOf(podOf("one")), ...pinKeysOf(podOf("three"))]);
+  expect(referencesOf(announced).map(({ name }) => name)).toEqual(["farm", "shed"]);
+});
+
 it("the board's answer goes when the board no longer reports it", async () => {
   const answered = podOf("one", {}, { conditions: [buildReadinessCondition("two", { reason: "Ready", message: "" })] });
   expect(planPodStatusReport("b1", "one", { conditions: [] }, answered, await rolloutHooks())).toMatchObject({

@@ -19,7 +19,9 @@ interface Request {
   readonly pod: Pod;
   /** The pods that have a say. */
   readonly asked: readonly Pod[];
-  /** The uids of the pods that the turn has begun to stop, and that keep running until all agree. */
+  /** The uids of the pods that its turn ends. */
+  readonly ends: readonly string[];
+  /** Those of them that are being stopped, and keep running until all agree. */
   readonly kept: readonly string[];
   /** Undefined while no pod is kept. */
   readonly turn: number | undefined;
@@ -57,18 +59,19 @@ export class AskedPod {
   update(pod: Pod, group: readonly Pod[]): void {
     const before = this.#request;
     const { cause, turn } = stopRequest.read(pod).value ?? {};
-    const listed =
-      cause === "template" ? group.map((each) => turnOrder.read(each).value?.ends).find(Boolean) : undefined;
+    const marked = cause === "template" ? group.flatMap((each) => turnOrder.read(each).value?.ends ?? []) : [];
+    // The mark may move to another pod between two turns.
+    const ends = [...(marked.length > 0 ? marked : [this.#uid]), ...this.kept];
     const kept = group
       .filter((each) => turn !== undefined && isBeingStopped(each))
       .map(({ metadata }) => metadata.uid ?? "")
-      .filter((uid) => (listed ?? [this.#uid]).includes(uid) && !this.#released.has(uid));
+      .filter((uid) => ends.includes(uid) && !this.#released.has(uid));
     const isEnding = isBeingStopped(pod) && kept.length === 0;
     const hasSay = (each: Pod) =>
       hasStopQuestion(each) && (isPodActive(each) || kept.includes(each.metadata.uid ?? ""));
     const asked = group.some(hasSay) ? group.filter(hasSay) : [pod];
     const isOver = cause === undefined || isEnding || (this.#isDone && turn !== undefined && kept.length === 0);
-    this.#request = isOver ? undefined : { pod, asked, kept, turn: kept.length > 0 ? turn : undefined };
+    this.#request = isOver ? undefined : { pod, asked, ends, kept, turn: kept.length > 0 ? turn : undefined };
     if (isEnding) this.end();
     else if (this.#request === undefined) {
       if (before !== undefined) this.#withdraw(this.#isDone || readOrder(before.pod) !== readOrder(pod));
@@ -89,10 +92,10 @@ export class AskedPod {
     const request = this.#request;
     if (request === undefined) return;
     this.#cancelTimer();
-    const { pod, asked, kept } = request;
+    const { pod, asked, ends, kept } = request;
     const given = stopRequest.read(pod).value;
-    // A turn that an earlier process has begun goes on, or the board would run half of its services.
-    const hasBegun = kept.some((uid) => record.released.includes(uid));
+    // A turn that has begun goes on, also after a restart, or the board would run half of its services.
+    const hasBegun = kept.length > 0 && ends.some((uid) => record.released.includes(uid));
     const answers = hasBegun
       ? []
       : await Promise.all(asked.map((each) => askContainer(each, record.waitedMs, context)));
