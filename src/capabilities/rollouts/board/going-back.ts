@@ -21,6 +21,7 @@ import { brokeLinkCondition, readTrialSettings, wentBackInVainReason } from "../
 import { chooseGoodPods } from "./choose-good-pods.ts";
 import { addStandInPod, owningDaemonSetKey, withSavedConfiguration } from "./good-pod.ts";
 import {
+  isAtRest,
   isBroken,
   isOnTrial,
   listMissingServices,
@@ -163,14 +164,7 @@ export class LocalRollback {
       // Apply the decision even if the write fails: after a power cut the board just decides again.
       else this.#applyDecisions(sets);
     }
-    const isPending = listGroups(this.#pods, sets).some(({ pods, saved }) => {
-      const standing = sumUpStandings(saved);
-      const live = livePods(pods, standing);
-      const isWhole = live.length > 0 && listMissingServices(live, saved).length === 0;
-      const isAtRest =
-        isWhole && !standing.hasStandIn && !standing.verdict && !live.some((pod) => isOnTrial(pod, standing));
-      return saved.length > 0 && !isAtRest;
-    });
+    const isPending = listGroups(this.#pods, sets).some((group) => group.saved.length > 0 && !isAtRest(group));
     const faults = Array.from(sets).flatMap(([name, set]) =>
       set.standing.hasStandIn ? describeStandInFault(name, set) : [],
     );
@@ -180,24 +174,26 @@ export class LocalRollback {
 
   async #planGroups(): Promise<Sets> {
     const { clock } = this.#context;
-    const nowMs = clock.monotonicMs();
     const sinceMs = new Map<string, number>();
     const lastedMs = (state: string, applies = true) => {
+      const nowMs = clock.monotonicMs();
       if (applies) sinceMs.set(state, this.#sinceMs.get(state) ?? nowMs);
       return nowMs - (sinceMs.get(state) ?? nowMs);
     };
+    const wait = (pods: readonly Pod[]) => {
+      this.#isSavingDelayed = true;
+      return lastedMs(`unsaved ${pods.map(({ metadata }) => metadata.uid).sort()}`, this.#isLinked());
+    };
+    this.#isSavingDelayed = false;
+    const saving = { histories: this.#histories, nowMs: epochMs(clock.now()), wait };
+    const groups = await Promise.all(
+      listGroups(this.#pods, this.#sets).map(async (group) => ({ ...group, saved: await chooseGoodPods(group, saving) })),
+    );
     const isUp = this.#isLinked();
     this.#wasEverLinked ||= isUp;
     const link = { isUp, wasEverUp: this.#wasEverLinked, forMs: lastedMs(isUp ? "linked" : "away") };
-    const wait = (pods: readonly Pod[]) => {
-      this.#isSavingDelayed = true;
-      return lastedMs(`unsaved ${pods.map(({ metadata }) => metadata.uid).sort()}`, isUp);
-    };
-    this.#isSavingDelayed = false;
     const sets = new Map<string, SavedSet>();
-    for (const { key, pods, saved: before } of listGroups(this.#pods, this.#sets)) {
-      const saving = { histories: this.#histories, nowMs: epochMs(clock.now()), wait };
-      const saved = await chooseGoodPods({ key, pods, saved: before }, saving);
+    for (const { key, pods, saved } of groups) {
       if (saved.length === 0) continue;
       const hidden = listRolledBack(sumUpStandings(saved).verdict);
       const histories = this.#readHistories({ key, pods, saved });

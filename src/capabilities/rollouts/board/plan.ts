@@ -151,6 +151,15 @@ function planStanding(before: Standing, facts: GroupFacts): Standing | undefined
   return { ...standing, verdict, hasStandIn: isVacant && (verdict !== undefined || isTorn) };
 }
 
+/** Whether time alone changes nothing about the group. A broken service recovers by running for long enough. */
+export function isAtRest({ pods, saved }: Group): boolean {
+  const standing = sumUpStandings(saved);
+  const live = livePods(pods, standing);
+  if (standing.hasStandIn || standing.verdict !== undefined || live.length === 0) return false;
+  const isWatched = (pod: Pod) => isOnTrial(pod, standing) || isBroken(pod, standing);
+  return listMissingServices(live, saved).length === 0 && !live.some(isWatched);
+}
+
 /** Returns the active pods, except those that were rolled back. */
 export function livePods(pods: readonly Pod[], { verdict }: Pick<Standing, "verdict">): readonly Pod[] {
   return pods.filter((pod) => isPodActive(pod) && !listRolledBack(verdict).includes(pod.metadata.uid ?? ""));

@@ -269,7 +269,7 @@ describe("a board that goes back alone", () => {
 
   it("starts its stand-ins in the order of depends_on", async () => {
     const lifecycle = { containers: { db: { startsAfter: { "printer/printer": "started" } } } };
-    await runFirst({ db: { lifecycle, "starts-after": "printer/printer" } });
+    await runFirst({ db: { lifecycle, "starts-after": "printer/printer" }, printer: { lifecycle: {} } });
     await endFirst();
     await bench.pass(2_000);
     together = [];
