@@ -30,6 +30,7 @@ import { type RolloutStatus, rolloutStateResource } from "../../contract/rollout
 import { valuesRecord } from "../../contract/values/stamped-copies.ts";
 import { annotateObject, patchMetadata, updateObject } from "../cached-writes.ts";
 import type { RolloutTools } from "../stages/rollout-driver.ts";
+import { pinCopyManager } from "../steered-services.ts";
 import type { StampedWorkload, StamperResult } from "../values/stamped/values-stamper.ts";
 import {
   buildRevision,
@@ -171,8 +172,9 @@ export class RevisionMaker {
         wanted.every(([board, { version }]) => present.get(board)?.version === version)
       )
         continue;
+      const copier = { ...context, client: context.client.withQuery({ fieldManager: pinCopyManager }) };
       await annotateObject(
-        context,
+        copier,
         daemonSetResource,
         set,
         { [pinnedBoards.key]: formatBoardPins(new Map(wanted)) ?? null },
