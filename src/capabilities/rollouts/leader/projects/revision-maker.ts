@@ -160,18 +160,13 @@ export class RevisionMaker {
     const pins = readBoardPins(group.project);
     for (const [name, set] of group.members) {
       const present = readBoardPins(set);
-      const wanted = Array.from(pins).flatMap(([board, { version }]) => {
-        const hash =
-          group.findRevision(version) === undefined
-            ? present.get(board)?.version
-            : group.findService(version, name)?.hash;
-        return hash === undefined ? [] : [[board, { version: hash }] as const];
+      const wanted = Array.from(pins).flatMap(([board, { version, since }]) => {
+        const own = present.get(board);
+        const hash = group.findRevision(version) === undefined ? own?.version : group.findService(version, name)?.hash;
+        // The time of a pin names the values that it keeps.
+        return hash === undefined ? [] : [[board, own?.version === hash ? own : { version: hash, since }] as const];
       });
-      if (
-        wanted.length === present.size &&
-        wanted.every(([board, { version }]) => present.get(board)?.version === version)
-      )
-        continue;
+      if (wanted.length === present.size && wanted.every(([board, pin]) => present.get(board) === pin)) continue;
       const copier = { ...context, client: context.client.withQuery({ fieldManager: pinCopyManager }) };
       await annotateObject(
         copier,
