@@ -20,7 +20,7 @@ let api: ApiTransport;
 
 const project = (till: number, screen: number) => `name: shop
 services:
-  till: {image: "till:${till}", deploy: {mode: global}}
+  till: {image: "till:${till}", deploy: {mode: global, labels: {bramble.io/rollout-policy: none}}}
   screen: {image: "screen:${screen}", deploy: {mode: global}}
   report: {image: report}
 `;
@@ -90,20 +90,17 @@ async function runs(...expected: readonly string[]): Promise<void> {
 it("pins a project's services through applies, undos and stops, and shows it", async () => {
   await up(1, 1);
   const pinned = await run("rollout pin app/shop --board b2");
-  expect(pinned).toContain("daemonset.apps/till pinned to revision 1 on 1 board: b2");
-  expect(pinned).toContain("not pinned, because only a DaemonSet has a pod on each board: deployment.apps/report");
+  expect(pinned).toContain("application/shop pinned to revision 1 on 1 board: b2");
+  expect(pinned).toContain("not pinned, because they have no pod on each board: report");
   await up(2, 1);
   await up(3, 1);
   await runs("screen:1 till:3", "screen:1 till:1");
   expect(await run("compose -p shop ps till")).toMatch(/till:1 +till +Running, pinned for \d+s +b2/);
-  expect(await run("rollout history app/shop")).toMatch(/daemonset.apps\/till\n.*Pinned to revision 1, for \d+s: b2/s);
+  expect(await run("rollout history app/shop")).toMatch(/application\/shop\n.*Pinned to revision 1, for \d+s: b2/s);
 
   await run("rollout pin app/shop --board b2 --revision 2");
   await runs("screen:1 till:3", "screen:1 till:2");
   await up(4, 2);
-  expect((await bramble("rollout pin app/shop --board b2 --revision 2")).err).toContain(
-    "each service counts its own revisions",
-  );
   await run("rollout undo app/shop --yes");
   await runs("screen:1 till:3", "screen:1 till:2");
   await run("compose -p shop stop");
@@ -118,6 +115,7 @@ it("pins a project's services through applies, undos and stops, and shows it", a
 it("restarts a project without waiting for its pinned board", async () => {
   await up(1, 1);
   await run("rollout pin app/shop --board b2");
+  await fleet.pass(200);
   expect(await run("compose -p shop restart till")).toBe(
     "till restarted\nWarning: till has not restarted on some boards (pinned: b2): see `bramble rollout status`\n",
   );
@@ -151,6 +149,7 @@ it.each(["daemonset/till", "app/till --yes"])(
 it("says that a value does not reach a pinned board", async () => {
   await up(1, 1);
   await run("rollout pin app/shop --board b2");
+  await fleet.pass(200);
   await run("label board b2 shop=north");
   const warning = "Pinned boards keep their earlier values until you unpin them: b2.";
   expect(await run("values set app/shop -c till A=1 --boards shop=north")).toContain(warning);

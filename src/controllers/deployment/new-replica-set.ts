@@ -2,9 +2,9 @@
 import type { Deployment } from "#api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
 import { templateHashLabel } from "#api/rules/deployment/names.ts";
+import { canonicalTemplateText } from "#api/rules/deployment/template-text.ts";
 import { hashName } from "#lib/hash-name.ts";
 import { controllerReference } from "../pod-from-template.ts";
-import { canonicalTemplateText } from "./template-text.ts";
 
 const nameLengthMax = 253;
 

@@ -5,6 +5,7 @@ import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { revisionKey } from "#api/rules/deployment/names.ts";
+import { templateVersion } from "#api/rules/deployment/template-text.ts";
 import { shortestWaitMs } from "../earliest.ts";
 import type { DeploymentGate } from "./deployment-gate.ts";
 import { newReplicaSet } from "./new-replica-set.ts";
@@ -16,7 +17,6 @@ import { isRescaled, rescaledSizes } from "./scaling.ts";
 import { planReplicaSetChanges, type SetChange, withSizeAndAnnotations } from "./set-changes.ts";
 import { isScaledToZero } from "./sizes.ts";
 import { countPods, deploymentStatus } from "./status.ts";
-import { templateVersion } from "./template-text.ts";
 
 export interface DeploymentSnapshot {
   readonly deployment: Deployment;

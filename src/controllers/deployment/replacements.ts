@@ -1,13 +1,13 @@
 /** The working pods that a Deployment's next step ends before their successors run. Pure. */
 import type { Pod } from "#api/kinds/pod.ts";
 import { controllerOf } from "#api/meta/owner.ts";
+import { templateVersion } from "#api/rules/deployment/template-text.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
 import { type Replacement, waitsForSuccessor } from "../replacement.ts";
 import { rolloutLimits } from "./limits.ts";
 import type { DeploymentPlan, DeploymentSnapshot } from "./plan.ts";
 import { splitCurrentAndOldSets } from "./revisions.ts";
 import { isRescaled } from "./scaling.ts";
-import { templateVersion } from "./template-text.ts";
 
 /**
  * Lists all working old pods, because the ReplicaSet chooses which of them ends. `unknown`: the successors' ReplicaSet

@@ -3,9 +3,9 @@ import type { Deployment } from "#api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "#api/kinds/apps/replica-set.ts";
 import type { ObjectMeta } from "#api/meta/object-meta.ts";
 import { revisionHistoryKey, revisionKey } from "#api/rules/deployment/names.ts";
+import { canonicalTemplateText } from "#api/rules/deployment/template-text.ts";
 import { revisionOf } from "./annotations.ts";
 import { isScaledToZero } from "./sizes.ts";
-import { canonicalTemplateText } from "./template-text.ts";
 
 const historyMax = 100;
 /** The value of `revisionHistoryLimit` that means no limit. */

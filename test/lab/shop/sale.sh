@@ -1,7 +1,7 @@
 #!/bin/sh
 # The till's page. It answers with a sale's ID once the database has committed the sale, and its receipt is written.
 sell() {
-  reading=$(mosquitto_sub -h sensor -t shop/temperature -C 1 -W 3) || return
+  reading=$(mosquitto_sub -h "${SENSOR:-sensor}" -t shop/temperature -C 1 -W 3) || return
   id=$(psql -XAtq --host=db --command="
     INSERT INTO sales (till, sensor, version) VALUES ('$BOARD', '${reading% *}', '$VERSION') RETURNING id") || return
   echo "$id" >>/receipts/ids

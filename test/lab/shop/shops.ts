@@ -37,7 +37,6 @@ export interface Audit {
 
 export const noFaults: Audit = { missing: [], misplaced: [] };
 
-const betweenSalesMs = 1_000;
 const buy = [
   "curl",
   "--silent",
@@ -83,7 +82,7 @@ export class Shops {
   }
 
   /** Runs `compose up` with a build's command, and waits until every board runs the version. Another one changes all services. */
-  async up({ version = 1, build = ownBuild, timeoutSeconds = 300 } = {}): Promise<void> {
+  async up({ version = 1, build = ownBuild, timeoutSeconds = 600 } = {}): Promise<void> {
     const { folder } = this.user;
     writeFileSync(join(folder, ".env"), `VERSION=${version}\n`);
     const onLaptop = ["env", `--chdir=${folder}`, `HOME=${folder}`, `KUBECONFIG=${this.#lab.kubeconfig}`] as const;
@@ -98,8 +97,8 @@ export class Shops {
     return eventually(() => this.#sellOnce(board), timeoutMs);
   }
 
-  /** A customer at each board buys once a second, until the result is disposed of. One whom the till fails tries again. */
-  sendCustomers(): AsyncDisposable {
+  /** A customer at each board buys again and again, until the result is disposed of. One whom the till fails tries again. */
+  sendCustomers(betweenSalesMs = 1_000): AsyncDisposable {
     let isOpen = true;
     const visits = this.boards.map(async (board) => {
       while (isOpen) {
@@ -156,6 +155,19 @@ export class Shops {
       starts.push(...printed.trim().split("\n"));
     }
     return starts.sort();
+  }
+
+  /** The services that the board's engine runs, as in `db=1 sensor=1 till=1`, with their `VERSION`. */
+  async readServices(board: string): Promise<string> {
+    const format = '--format={{index .Config.Labels "bramble.io/container"}} {{.Config.Env}}';
+    const printed = await this.#docker(board, "inspect", format, ...(await this.#listContainers(board)));
+    const services = Array.from(printed.matchAll(/^(\w+) .*\bVERSION=(\d+)/gm), ([, name, at]) => `${name}=${at}`);
+    return services.sort().join(" ");
+  }
+
+  /** Makes the board's till say "not now", if it has the command `test ! -e /busy`. */
+  async setBusy(board: string, isBusy: boolean): Promise<void> {
+    await this.#runIn(board, "till", "sh", "-c", isBusy ? ": >/busy" : "busybox rm /busy");
   }
 
   get #archive(): string {

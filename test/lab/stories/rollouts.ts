@@ -1,12 +1,15 @@
 /**
- * A version that crashes reaches only the first stage, and is undone with its last words in the history. A good one
- * passes a board that has never worked, and one that is busy. A pinned board keeps its pod.
+ * A revision with a service that crashes reaches only the first stage, and is undone as a whole, with its last words in the
+ * history. A good one passes a board that has never worked, and one whose till is busy. A pinned board keeps its pod.
  */
 
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect } from "vitest";
 import { rolloutStateResource } from "#capabilities/rollouts/contract/rollout-state.ts";
+import { sampleImageName } from "#scripts/sample-image.ts";
 import type { Lab } from "../lab.ts";
-import { addLabUser } from "../lab-user.ts";
+import { addLabUser, type LabUser } from "../lab-user.ts";
 import { sampleWorkload } from "../sample-manifests.ts";
 import { eventually } from "../wait-until.ts";
 
@@ -37,16 +40,36 @@ async function passPinnedBoard(lab: Lab): Promise<void> {
   await user.leave();
 }
 
+/** Applies a project of global services. Each runs the script, unless it has other keys. */
+async function applyProject(user: LabUser, services: Readonly<Record<string, object>>, ...flags: string[]) {
+  const usual = {
+    image: sampleImageName,
+    command: ["sh", "-c", script.replaceAll("$", "$$$$")],
+    environment: { BUS: "1" },
+    restart: "always",
+    stop_grace_period: "1s",
+    deploy: { mode: "global" },
+  };
+  const entries = Object.entries(services).map(([name, own]) => [name, { ...usual, ...own }]);
+  writeFileSync(join(user.folder, "compose.yaml"), JSON.stringify({ services: Object.fromEntries(entries) }));
+  await user.bramble("compose up -d", ...flags);
+}
+
 async function passBusyBoard(lab: Lab): Promise<void> {
   const user = await addLabUser(lab, "rollouts-busy");
-  await user.create(sampleWorkload("DaemonSet", "till"));
-  const busy = (await user.readyPods(3)).find(({ spec }) => spec.nodeName === "b1")?.metadata.name;
-  await user.kubectl(`annotate pod ${busy} bramble.io/may-stop-command=false`);
-  await user.kubectl("rollout restart daemonset/till");
-  const status = await user.bramble(`rollout status daemonset/till -n ${user.namespace}`);
-  expect(status).toMatch(/b1.*says "not now".*left behind \(busy: b1\)/s);
+  const till = { labels: { "bramble.io/rollout-policy": "none", "bramble.io/may-stop-command": "test ! -e /sale" } };
+  await applyProject(user, { till, db: {} }, "--wait");
+  const listBusy = async () =>
+    (await user.readyPods(6)).filter(({ spec }) => spec.nodeName === "b1").map(({ metadata }) => metadata.name);
+  const [dbPod, tillPod] = (await listBusy()).sort();
+  await user.kubectl(`exec ${tillPod} -- sh -c :>/sale`);
+  await applyProject(user, { till, db: { environment: { BUS: "1", CACHE: "on" } } });
+  const status = await user.bramble("rollout status app/rollouts-busy");
+  expect(status).toMatch(/^Revision 2 .*: changed db\n.*b1.*till.*says "not now".*left behind \(busy: b1\)/s);
+  expect(await listBusy()).toContain(dbPod);
   await user.bramble(/bramble (rollout resume .*)/.exec(status)?.[1] ?? "");
-  await eventually(async () => expect(await user.kubectl("get pods")).not.toContain(busy));
+  await eventually(async () => expect(await listBusy()).not.toContain(dbPod));
+  expect(await listBusy()).toContain(tillPod);
   await user.leave();
 }
 
@@ -75,30 +98,27 @@ async function undoBadVersion(lab: Lab): Promise<void> {
   const { namespace, client } = user;
   const first = { name: "first", nodeSelector: { matchLabels: { "kubernetes.io/hostname": "b2" } } };
   const spec = { stages: [first, { name: "rest" }] };
-  await user.create(
-    { apiVersion: "bramble.io/v1", kind: "RolloutPolicy", metadata: { name: "careful" }, spec },
-    sampleWorkload("DaemonSet", "sensor", {
-      annotations: { "bramble.io/rollout-policy": "careful" },
-      container: { command: ["sh", "-c", script], env: [{ name: "BUS", value: "1" }] },
-    }),
-  );
+  await user.create({ apiVersion: "bramble.io/v1", kind: "RolloutPolicy", metadata: { name: "careful" }, spec });
+  const labels = { "bramble.io/rollout-policy": "careful" };
+  await applyProject(user, { sensor: { labels }, logger: {} }, "--wait");
   const listOtherPods = async () =>
-    (await user.readyPods(3)).filter((pod) => pod.spec.nodeName !== "b2").map(({ metadata }) => metadata.uid);
+    (await user.readyPods(6)).filter((pod) => pod.spec.nodeName !== "b2").map(({ metadata }) => metadata.uid);
   const others = await listOtherPods();
 
   await eventually(async () =>
     expect(await user.bramble("boards list --board b2")).toMatch(/^NAME .*\nb2 +Ready\S* .* \d+% .*\w:\w[^\n]*\n$/),
   );
 
-  await user.kubectl("set env daemonset/sensor BUS=9");
+  await applyProject(user, { sensor: { labels, environment: { BUS: "9" } }, recorder: {} });
   await eventually(async () => {
-    const { status } = await client.get(rolloutStateResource, { namespace, name: "daemonset.sensor" });
+    const { status } = await client.get(rolloutStateResource, { namespace, name: "project.rollouts" });
     expect(status?.phase, status?.message).toBe("Undone");
   });
   expect(await listOtherPods()).toEqual(others);
-  expect(await user.kubectl("logs -l app=sensor")).toBe("reading bus 1\n".repeat(3));
-  expect(await user.bramble(`rollout history daemonset/sensor -n ${namespace}`)).toMatch(
-    /failed on b2: the container main crashed \d+ times, last with exit code 3.*reading bus 9/s,
+  const onFirst = (await user.readyPods(6)).filter(({ spec }) => spec.nodeName === "b2");
+  expect(onFirst.map(({ spec }) => spec.containers[0]?.name).sort()).toEqual(["logger", "sensor"]);
+  expect(await user.bramble("rollout history app/rollouts")).toMatch(
+    /undone .*recorder added.*logger removed.*failed on b2: the container sensor crashed \d+ times.*reading bus 9/s,
   );
   await user.leave();
 }

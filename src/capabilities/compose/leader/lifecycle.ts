@@ -7,6 +7,7 @@ import { controllerOf } from "#api/meta/owner.ts";
 import { containerOrderAnnotation, hasStopOrder } from "#api/rules/container-order.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { templateVersion } from "#api/rules/deployment/template-text.ts";
 import {
   pausedAnnotation,
   readBooleanAnnotation,
@@ -17,7 +18,6 @@ import { type Controller, done, type Outcome } from "#client/controller.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { defineController, watch } from "#client/define-controller.ts";
 import { objectKey } from "#client/object-cache.ts";
-import { templateVersion } from "#controllers/deployment/template-text.ts";
 import { lifecycleAnnotation } from "../contract/lifecycle.ts";
 import type { ComposeServices } from "./image-volumes/compose-services.ts";
 import { toComposeService, type Workload } from "./image-volumes/plan.ts";

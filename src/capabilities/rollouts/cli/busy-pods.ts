@@ -1,14 +1,13 @@
 /** Shows the pods whose containers say "not now", and overrides them with `--even-if-busy`. */
 
 import { type Pod, podResource } from "#api/kinds/pod.ts";
-import { readRevisions } from "#api/requests/read-revisions.ts";
+import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
 import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import { type BoardChoice, chooseBoards, compareBoardNames, hasBoardChoice } from "#cli/board-choice.ts";
-import { formatObjectName, type ObjectSession } from "#cli/objects/object-session.ts";
+import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
-import { parseTarget, type Target } from "#cli/objects/targets.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
 import { UsageError } from "#lib/errors.ts";
@@ -16,9 +15,10 @@ import { inParallel } from "#lib/in-parallel.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { evenIfBusyAnnotation, hasStopQuestion } from "../contract/busy/annotations.ts";
 import { explainBusyPod, stopRequest } from "../contract/busy/stop-request.ts";
-import { readSelectedPods } from "../contract/history/read-history.ts";
+import { readSelectedPods, readStoredRevisions } from "../contract/history/read-history.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
-import { type NamedWorkload, type PodProgress, readRevisedWorkload } from "./rollout-objects.ts";
+import { isProjectTarget, type NamedRollout } from "./named-rollouts.ts";
+import { type PodProgress, readRevisedWorkload } from "./rollout-objects.ts";
 
 /** The printed command names at most so many boards. */
 const namedBoardsMax = 5;
@@ -26,7 +26,7 @@ const writesMax = 8;
 
 /** Returns a line for each busy pod that the boards' steps do not show, and the command that overrides them. */
 export function formatBusyPods(
-  { kind, name }: Target,
+  target: NamedRollout["target"],
   { metadata }: PlainObject,
   { steps, busy }: PodProgress,
 ): readonly string[] {
@@ -36,12 +36,14 @@ export function formatBusyPods(
     .map((pod) => `Pod ${pod.metadata.name} on ${pod.spec.nodeName} is busy: ${toOneLine(explainBusyPod(pod) ?? "")}`);
   const boards = listBoards(busy);
   const choice = boards.length > namedBoardsMax ? "--all-boards" : `--board ${boards.join(",")}`;
-  const command = `bramble rollout resume -n ${metadata.namespace} ${kind.singular}/${name} --even-if-busy ${choice}`;
+  const { kind, name } = target;
+  const word = isProjectTarget(target) ? `app/${projectNameFromKey(name)}` : `${kind.singular}/${name}`;
+  const command = `bramble rollout resume -n ${metadata.namespace} ${word} --even-if-busy ${choice}`;
   return [...lines, `To stop waiting for busy containers, in this update only: ${command}`];
 }
 
 /** Marks the pods that the current update has yet to stop. The mark ends with them, or with the next change. */
-export async function overrideBusyPods(workloads: readonly NamedWorkload[], choice: BoardChoice): Promise<void> {
+export async function overrideBusyPods(workloads: readonly NamedRollout[], choice: BoardChoice): Promise<void> {
   const isNarrowed = hasBoardChoice(choice) && !choice.allBoards;
   let marked = 0;
   for (const workload of workloads) marked += await overrideWorkload(workload, isNarrowed ? choice : undefined);
@@ -52,19 +54,20 @@ export async function overrideBusyPods(workloads: readonly NamedWorkload[], choi
 }
 
 /** Returns the number of pods that it has marked. */
-async function overrideWorkload({ session, words }: NamedWorkload, choice: BoardChoice | undefined): Promise<number> {
+async function overrideWorkload(
+  { session, target, shown }: NamedRollout,
+  choice: BoardChoice | undefined,
+): Promise<number> {
   const chosen = choice && (await chooseBoards(new ApiClient(session.api), choice));
-  const target = parseTarget(session.kinds, words);
   const workload = await readRevisedWorkload(session, target);
   const all = await readSelectedPods(session.request, workload);
   if (all === undefined) throw new UsageError("--even-if-busy needs the right to list and patch the workload's pods");
-  const current = (await readRevisions(session.request, target.kind.plural, workload.metadata)).at(-1);
+  const current = (await readStoredRevisions(session.request, workload)).revisions.at(-1);
   const pods = all
     .filter((pod) => stopRequest.read(pod).state !== "absent" || isAskedFor(current, pod, workload))
     .filter(({ spec }) => chosen?.some(({ name }) => name === spec.nodeName) ?? true);
   if (pods.length === 0) return 0;
   await markPods(session, workload, pods);
-  const shown = formatObjectName(target.kind, target.name);
   const boards = formatBoardNames(listBoards(pods));
   session.io.out(`${shown}: this update no longer waits for busy containers on ${boards}\n`);
   return pods.length;

@@ -12,15 +12,14 @@ import type { CommandSet } from "#cli/command-set.ts";
 import { type ApplicationCommands, parseApplications, yesOption } from "#cli/objects/application-words.ts";
 import type { KindCommands } from "#cli/objects/kind-commands.ts";
 import { type Flags, namespacedCommand, type Open, sessionOpener } from "#cli/objects/object-options.ts";
-import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { optionalDuration, parseWholeNumber } from "#cli/objects/object-values.ts";
 import { withNamespaceFallback } from "#cli/objects/with-share.ts";
 import { UsageError } from "#lib/errors.ts";
 import { overrideBusyPods } from "./busy-pods.ts";
-import { pinBoards, readNamedWorkload, unpinBoards } from "./pin-commands.ts";
-import { type HistoryFlags, showHistoryOfWorkloads, showRolloutHistory } from "./rollout-history.ts";
-import { type NamedWorkload, nameWorkload } from "./rollout-objects.ts";
-import { showRolloutStatus, showStatusOfWorkloads } from "./rollout-status.ts";
+import { findApplicationOfService, findRollouts, type NamedRollout } from "./named-rollouts.ts";
+import { pinBoards, unpinBoards } from "./pin-commands.ts";
+import { type HistoryFlags, showRolloutHistory } from "./rollout-history.ts";
+import { showRolloutStatus } from "./rollout-status.ts";
 import { approveStages, restartRollout, setPaused, undoRollout } from "./steer-rollout.ts";
 import { addValuesCommands } from "./values/values-commands.ts";
 
@@ -36,6 +35,8 @@ export function rolloutCommands(applications: ApplicationCommands, kinds: readon
   };
 }
 
+type FindRollouts = (words: readonly string[], flags: Flags) => Promise<readonly NamedRollout[]>;
+
 function addRolloutCommands(
   program: Command,
   open: Open,
@@ -43,6 +44,7 @@ function addRolloutCommands(
   kinds: readonly KindCommands[],
 ): void {
   const rollout = program.command("rollout").description("follow, steer or undo a workload's rollout");
+  const find: FindRollouts = async (words, flags) => findRollouts(await open(flags), words, flags, applications);
   namespacedCommand(
     rollout
       .command("status")
@@ -60,11 +62,7 @@ function addRolloutCommands(
         .argParser(optionalDuration("--timeout")),
     )
     .action(async (words: string[], flags: Flags & { readonly watch: boolean; readonly timeout: number }) => {
-      const session = await open(flags);
-      const options = { watch: flags.watch, timeoutMs: flags.timeout };
-      const named = parseApplications(session, words, flags);
-      if (named === undefined) return showRolloutStatus(session, words, options, kinds);
-      return showStatusOfWorkloads(session, await applications.listWorkloads(named), options);
+      await showRolloutStatus(await find(words, flags), { watch: flags.watch, timeoutMs: flags.timeout }, kinds);
     });
   namespacedCommand(
     rollout
@@ -81,17 +79,14 @@ function addRolloutCommands(
   namespacedCommand(rollout.command("history").description("show each revision's time, author, changes and fate"))
     .argument("<object...>", "as in daemonset/web or app/notes")
     .addOption(
-      new Option("--revision <n>", "show one revision in full, with its template; 0 for a table of all")
+      new Option("--revision <n>", "show one revision in full; 0 for a table of all")
         .default(0)
         .argParser(parseWholeNumber),
     )
     .addOption(new Option("-o, --output <form>", "print for a program to read").choices(["json", "yaml"]))
-    .action(async (words: string[], flags: Flags & HistoryFlags) => {
-      const session = await open(flags);
-      const named = parseApplications(session, words, flags);
-      if (named === undefined) return showRolloutHistory(session, words, flags);
-      return showHistoryOfWorkloads(session, await applications.listWorkloads(named), flags);
-    });
+    .action(async (words: string[], flags: Flags & HistoryFlags) =>
+      showRolloutHistory(await find(words, flags), flags),
+    );
   namespacedCommand(rollout.command("undo").description("return to an earlier revision"))
     .argument("<object...>", "as in deployment/web; app/NAME takes back an application's last change")
     .addOption(
@@ -102,36 +97,25 @@ function addRolloutCommands(
     .addOption(yesOption())
     .action(async (words: string[], flags: Flags & { readonly toRevision: number }) => {
       const session = await open(flags);
-      const named = parseApplications(session, words, flags);
+      const named = parseApplications(session, words, flags) ?? (await findApplicationOfService(session, words, flags));
       if (named === undefined) return undoRollout(session, words, flags.toRevision);
       if (flags.toRevision !== 0) throw new UsageError("--to-revision is for one workload, as in `deployment/web`");
       return applications.undo(named);
     });
-  addSteeringCommands(rollout, open, applications, kinds);
-  addPinCommands(rollout, open, applications);
+  addSteeringCommands(rollout, find, kinds);
+  addPinCommands(rollout, find);
 }
 
-function addSteeringCommands(
-  rollout: Command,
-  open: Open,
-  applications: ApplicationCommands,
-  kinds: readonly KindCommands[],
-): void {
-  const nameWorkloads = async (words: readonly string[], flags: Flags): Promise<readonly NamedWorkload[]> => {
-    const session = await open(flags);
-    const named = parseApplications(session, words, flags);
-    if (named === undefined) return [{ session, words }];
-    return (await applications.listWorkloads(named)).map((workload) => nameWorkload(session, workload));
-  };
+function addSteeringCommands(rollout: Command, find: FindRollouts, kinds: readonly KindCommands[]): void {
   namespacedCommand(rollout.command("approve").description("start the stage that is waiting for approval"))
     .argument("<object...>", "as in daemonset/web or app/notes")
-    .action(async (words: string[], flags: Flags) => approveStages(await nameWorkloads(words, flags), kinds));
+    .action(async (words: string[], flags: Flags) => approveStages(await find(words, flags), kinds));
   namespacedCommand(
     rollout.command("pause").description("keep a workload's pods as they are while its template changes"),
   )
     .argument("<object...>", "as in deployment/web or app/notes")
     .action(async (words: string[], flags: Flags) => {
-      for (const workload of await nameWorkloads(words, flags)) await setPaused(workload, true, kinds);
+      for (const workload of await find(words, flags)) await setPaused(workload, true, kinds);
     });
   addBoardChoiceOptions(
     namespacedCommand(rollout.command("resume").description("let a paused workload roll out its changes")),
@@ -140,17 +124,13 @@ function addSteeringCommands(
     .addOption(evenIfBusyOption("update"))
     .action(async (words: string[], flags: Flags & OverrideFlags) => {
       requireOverrideForBoards(flags);
-      const workloads = await nameWorkloads(words, flags);
+      const workloads = await find(words, flags);
       for (const workload of workloads) await setPaused(workload, false, kinds);
       if (flags.evenIfBusy) await overrideBusyPods(workloads, flags);
     });
 }
 
-function addPinCommands(rollout: Command, open: Open, applications: ApplicationCommands): void {
-  const readWorkloads = async (session: ObjectSession, words: readonly string[], flags: Flags) => {
-    const named = parseApplications(session, words, flags);
-    return named === undefined ? [await readNamedWorkload(session, words)] : applications.listWorkloads(named);
-  };
+function addPinCommands(rollout: Command, find: FindRollouts): void {
   addBoardChoiceOptions(
     namespacedCommand(rollout.command("pin").description("keep boards on a revision, while the others are updated")),
   )
@@ -160,16 +140,12 @@ function addPinCommands(rollout: Command, open: Open, applications: ApplicationC
       "the revision for these boards; by default, each keeps the one that it runs",
       parseWholeNumber,
     )
-    .action(async (words: string[], flags: Flags & BoardChoice & { readonly revision?: number }) => {
-      const session = await open(flags);
-      await pinBoards(session, await readWorkloads(session, words, flags), flags);
-    });
+    .action(async (words: string[], flags: Flags & BoardChoice & { readonly revision?: number }) =>
+      pinBoards(await find(words, flags), flags),
+    );
   addBoardChoiceOptions(
     namespacedCommand(rollout.command("unpin").description("let pinned boards have the current revision again")),
   )
     .argument("<object...>", "as in daemonset/web or app/notes")
-    .action(async (words: string[], flags: Flags & BoardChoice) => {
-      const session = await open(flags);
-      await unpinBoards(session, await readWorkloads(session, words, flags), flags);
-    });
+    .action(async (words: string[], flags: Flags & BoardChoice) => unpinBoards(await find(words, flags), flags));
 }

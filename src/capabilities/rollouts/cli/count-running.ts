@@ -1,29 +1,33 @@
-/** Counts the versions that a workload's pods run, as its topic does. */
-import { resourceOfKind } from "#api/api-path.ts";
+/** Counts the versions that a workload's pods run, as its topic does, and the revisions that a Project's boards run. */
+
 import type { Pod } from "#api/kinds/pod.ts";
-import { readRevisions } from "#api/requests/read-revisions.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
 import { listContainers } from "#api/rules/template-containers.ts";
-import { httpStatus, ignoreStatus } from "#api/send-request.ts";
-import type { ObjectSession } from "#cli/objects/object-session.ts";
+import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
+import { compareBoardNames } from "#cli/board-choice.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { describeVersions, isUniform } from "#protocol/telemetry/describe-versions.ts";
 import { countVersions, findPodVersion } from "#protocol/telemetry/running-versions.ts";
+import type { NodeStep } from "../contract/board-steps.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
-import type { PodProgress } from "./rollout-objects.ts";
+import { findRevisionOfVersion } from "../contract/pins/choose-revisions.ts";
+import type { PodProgress, Surroundings } from "./rollout-objects.ts";
+import type { ShownStep } from "./rollout-report.ts";
 
 /** Returns a text such as `kiosk:2 on 40, kiosk:3 on 8`; undefined if all boards run the current version. */
-export async function describeRunningVersions(
-  session: ObjectSession,
+export function describeRunningVersions(
   workload: PlainObject,
+  { revisions }: Surroundings,
   { pods, offline }: Pick<PodProgress, "pods" | "offline">,
   nowMs: number,
-): Promise<string | undefined> {
+): string | undefined {
   const images = [...new Set(listContainers(workload["spec"]).map(({ image = "" }) => image))];
   const versions = countVersions({
     pods,
     images,
-    currentHash: await findCurrentHash(session, workload, pods),
+    currentHash: findCurrentHash(revisions?.at(-1), pods),
     pins: readBoardPins(workload),
     isOffline: (board) => offline.includes(board),
   });
@@ -31,17 +35,38 @@ export async function describeRunningVersions(
 }
 
 /** Empty if no pod runs the current revision; undefined if that is unknown. */
-async function findCurrentHash(
-  session: ObjectSession,
-  { kind, metadata }: PlainObject,
-  pods: readonly Pod[],
-): Promise<string | undefined> {
-  if (pods.length === 0) return undefined;
-  const revisions = await readRevisions(session.request, resourceOfKind(kind), metadata).catch(
-    ignoreStatus(httpStatus.forbidden),
-  );
-  const current = revisions?.at(-1);
-  if (current === undefined) return undefined;
+function findCurrentHash(current: WorkloadRevision | undefined, pods: readonly Pod[]): string | undefined {
+  if (pods.length === 0 || current === undefined) return undefined;
   const [version] = pods.filter((pod) => isPodOfRevision(pod, current)).flatMap((pod) => findPodVersion(pod) ?? []);
   return version?.hash ?? "";
+}
+
+/** Returns a text such as `revision 2 on 40 (offline: b7), revision 3 on 8`. `pods` are a Project's copies. */
+export function describeRunningRevisions(surroundings: Surroundings, progress: PodProgress): string | undefined {
+  const numbers = mapRevisionsOfBoards(surroundings, progress);
+  const groups = Map.groupBy(numbers.keys(), (board) => numbers.get(board) ?? 0);
+  const describe = ([number, boards]: [number, string[]]) => {
+    const offline = boards.filter((board) => progress.offline.includes(board)).sort(compareBoardNames);
+    return `revision ${number} on ${boards.length}${offline.length > 0 ? ` (offline: ${formatBoardNames(offline)})` : ""}`;
+  };
+  const sorted = Array.from(groups).sort(([one], [other]) => one - other);
+  return sorted.map(describe).join(", ") || undefined;
+}
+
+export function withRevisions(
+  steps: readonly NodeStep[],
+  surroundings: Surroundings,
+  progress: PodProgress,
+): ShownStep[] {
+  const numbers = mapRevisionsOfBoards(surroundings, progress);
+  return steps.map((step) => ({ ...step, revision: `${numbers.get(step.node) ?? "-"}` }));
+}
+
+function mapRevisionsOfBoards({ revisions = [] }: Surroundings, { pods }: PodProgress): ReadonlyMap<string, number> {
+  return new Map(
+    pods.flatMap((copy) => {
+      const number = findRevisionOfVersion(revisions, versionOfPod(copy))?.revision;
+      return number === undefined || copy.spec.nodeName === undefined ? [] : [[copy.spec.nodeName, number]];
+    }),
+  );
 }

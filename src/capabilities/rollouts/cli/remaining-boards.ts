@@ -34,8 +34,19 @@ export function findEnding(
     (each) => each.reason === "FailedHere" && !hasGoneBack(each) && stepOf.get(each.board) !== "pinned",
   );
   return {
-    words: `rolled out, except on boards that were left behind (${summarizeLeftBehind(leftBehind)})`,
+    words: describeException(leftBehind),
     isFailure,
     looks: isFailure || isFirstVersion ? looksAtCrashes : looksAtOthers,
   };
+}
+
+/** Names the boards that a complete rollout has not reached, because its counts leave out offline and pinned ones. */
+export function describeBoardsPassedBy({ steps, leftBehind }: PodProgress): string | undefined {
+  const unlisted = steps.filter(({ step, leftBehind: reason }) => step === "owed" && reason === undefined);
+  const all = [...leftBehind, ...unlisted.map(({ node }): LeftBehind => ({ board: node, reason: "Offline" }))];
+  return all.length === 0 ? undefined : describeException(all);
+}
+
+function describeException(boards: readonly LeftBehind[]): string {
+  return `rolled out, except on boards that were left behind (${summarizeLeftBehind(boards)})`;
 }

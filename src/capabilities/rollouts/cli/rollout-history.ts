@@ -1,18 +1,15 @@
 /** `bramble rollout history`: shows each revision's time, author, changes and fate. */
 
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
-import type { WorkloadRevision } from "#api/rules/workload-revisions.ts";
+import type { RevisionTemplate } from "#api/rules/workload-revisions.ts";
 import { yamlText } from "#api-machinery/yaml/yaml-text.ts";
-import { formatObjectName, type ObjectSession } from "#cli/objects/object-session.ts";
-import type { PlainObject } from "#cli/objects/plain-object.ts";
-import { parseTarget } from "#cli/objects/targets.ts";
 import { textTable } from "#cli/output.ts";
-import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
-import { type LoggedEntry, readHistory } from "../contract/history/read-history.ts";
+import { isProject, type LoggedEntry, readHistory } from "../contract/history/read-history.ts";
 import type { HistoryEntry } from "../contract/history/revision-history.ts";
 import { versionOfRevision } from "../contract/pins/choose-revisions.ts";
 import { listPinLines } from "../contract/pins/describe-pins.ts";
+import type { NamedRollout } from "./named-rollouts.ts";
 import { readRevisedWorkload, requireRevision } from "./rollout-objects.ts";
 import { indentLog } from "./rollout-report.ts";
 
@@ -25,24 +22,30 @@ export interface HistoryFlags {
 /** The number of changes in a row of the table. `--revision` shows all. */
 const changesMax = 4;
 
-export async function showRolloutHistory(
-  session: ObjectSession,
-  words: readonly string[],
-  flags: HistoryFlags,
-): Promise<void> {
-  const target = parseTarget(session.kinds, words);
+/** A Compose project has one history. Each workload of a Helm release has its own. */
+export async function showRolloutHistory(rollouts: readonly NamedRollout[], flags: HistoryFlags): Promise<void> {
+  for (const [index, rollout] of rollouts.filter(({ isReplicatedService }) => !isReplicatedService).entries()) {
+    if (index > 0) rollout.session.io.out(flags.output === "yaml" ? "---\n" : "\n");
+    await showOneHistory(rollout, flags);
+  }
+}
+
+async function showOneHistory({ session, target, shown }: NamedRollout, flags: HistoryFlags): Promise<void> {
   const workload = await readRevisedWorkload(session, target);
-  const { revisions, entries } = await readHistory(session.request, workload);
+  const history = await readHistory(session.request, workload);
+  const { revisions } = history;
+  const entries = history.entries.toSorted((one, other) => one.revision - other.revision);
   const chosen = flags.revision === 0 ? undefined : requireRevision(revisions, flags.revision);
   const one = entries.find(({ revision }) => revision === chosen?.revision);
-  const name = formatObjectName(target.kind, target.name);
+  // No pod is made from a Project's template.
+  const template = isProject(workload) ? undefined : chosen?.template;
   const { out } = session.io;
   if (flags.output !== undefined) {
-    const json = JSON.stringify(one ? { ...one, template: chosen?.template } : { revisions: entries }, undefined, 4);
+    const json = JSON.stringify(one ? { ...one, template } : { revisions: entries }, undefined, 4);
     out(flags.output === "json" ? `${json}\n` : yamlText(JSON.parse(json)));
     return;
   }
-  out(one && chosen ? `${name}\n${formatRevision(one, chosen)}` : `${name}\n${formatHistory(entries)}`);
+  out(`${shown}\n${one ? formatRevision(one, template) : formatHistory(entries, isProject(workload))}`);
   const pins = Array.from(readBoardPins(workload)).filter(
     ([, { version }]) => !chosen || version === versionOfRevision(chosen),
   );
@@ -50,30 +53,20 @@ export async function showRolloutHistory(
   if (lines.length > 0) out(`\n${lines.join("\n")}\n`);
 }
 
-/** Shows the histories of an application's workloads, each of which counts its own revisions. */
-export async function showHistoryOfWorkloads(
-  session: ObjectSession,
-  workloads: readonly PlainObject[],
-  flags: HistoryFlags,
-): Promise<void> {
-  const words = workloads.map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`);
-  if (words.length > 1 && (flags.revision !== 0 || flags.output !== undefined))
-    throw new UsageError(`--revision and --output are for one workload: name one of ${words.join(", ")}`);
-  for (const [index, { metadata }] of workloads.entries()) {
-    if (index > 0) session.io.out("\n");
-    await showRolloutHistory(session.inNamespace(metadata.namespace ?? ""), words.slice(index, index + 1), flags);
-  }
-}
-
-function formatHistory(entries: readonly LoggedEntry[]): string {
+function formatHistory(entries: readonly LoggedEntry[], isOfProject: boolean): string {
   const rows = entries.map(
     ({ revision, changeCause = "<none>", time = "<unknown>", author = "<unknown>", ...rest }) => {
       const more = rest.changes.length - changesMax;
       const changes = [...rest.changes.slice(0, changesMax), ...(more > 0 ? [`and ${more} more`] : [])];
-      return [String(revision), changeCause, time, author, rest.fate, changes.join(", ")];
+      const boards = isOfProject ? [`${rest.pods?.total ?? "<unknown>"}`] : [];
+      const cells = [toOneLine(changeCause), time, author, rest.fate, ...boards];
+      return [String(revision), ...cells, changes.join(isOfProject ? "; " : ", ")];
     },
   );
-  const table = textTable([["REVISION", "CHANGE-CAUSE", "TIME", "AUTHOR", "FATE", "CHANGES"], ...rows]);
+  const heads = isOfProject
+    ? ["REVISION", "DESCRIPTION", "TIME", "AUTHOR", "FATE", "BOARDS", "CHANGES"]
+    : ["REVISION", "CHANGE-CAUSE", "TIME", "AUTHOR", "FATE", "CHANGES"];
+  const table = textTable([heads, ...rows]);
   return `${table}${entries.map((entry) => `${formatFailure(entry)}${formatLog(entry)}`).join("")}`;
 }
 
@@ -88,7 +81,8 @@ function formatLog({ revision, log }: LoggedEntry): string {
   return log ? `\nThe last log lines of revision ${revision}:\n${indentLog(log)}` : "";
 }
 
-function formatRevision(entry: LoggedEntry, { template }: WorkloadRevision): string {
+function formatRevision(entry: LoggedEntry, template: RevisionTemplate | undefined): string {
+  const isOfProject = entry.services !== undefined;
   const { revision, time, author, changeCause, fate, failure, pods, builds, changes, comparedWith } = entry;
   const formatRows = (label: string, values: readonly (string | undefined)[]) =>
     values.filter((value) => value !== undefined).map((value, index) => [index === 0 ? `${label}:` : "", value]);
@@ -96,11 +90,12 @@ function formatRevision(entry: LoggedEntry, { template }: WorkloadRevision): str
     ...formatRows("Revision", [String(revision)]),
     ...formatRows("Time", [time]),
     ...formatRows("Author", [author ?? "<unknown>"]),
-    ...formatRows("Change cause", [changeCause]),
+    ...formatRows(isOfProject ? "Description" : "Change cause", [changeCause]),
     ...formatRows("Fate", [fate, failure]),
-    ...formatRows("Pods", [pods && `${pods.ready} of ${pods.total} ready`]),
+    ...formatRows(isOfProject ? "Boards" : "Pods", [pods && `${pods.ready} of ${pods.total} ready`]),
+    ...formatRows("Images", isOfProject ? [...new Set(entry.images)] : []),
     ...formatRows("Builds", builds),
     ...formatRows(comparedWith === undefined ? "Began with" : `Changes since ${comparedWith}`, changes),
   ]);
-  return `${facts}Template:\n${indentLog(yamlText(template).trimEnd())}${formatLog(entry)}`;
+  return `${facts}${template ? `Template:\n${indentLog(yamlText(template).trimEnd())}` : ""}${formatLog(entry)}`;
 }

@@ -1,6 +1,6 @@
 /** Reads the objects, other than the workload, that show a rollout's progress. */
 
-import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { type DaemonSet, daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
 import { type Event, eventResource } from "#api/kinds/event.ts";
 import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
@@ -20,18 +20,16 @@ import { ApiClient } from "#client/api-client.ts";
 import { UsageError } from "#lib/errors.ts";
 import { boardSteps, markLeftBehind, type NodeStep } from "../contract/board-steps.ts";
 import { explainBusyPod } from "../contract/busy/stop-request.ts";
-import { readSelectedPods } from "../contract/history/read-history.ts";
+import { isProject, readSelectedPods, readStoredRevisions } from "../contract/history/read-history.ts";
 import { hasReachedOtherBoards, type LeftBehind, listLeftBehind } from "../contract/left-behind.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
 import { describePin } from "../contract/pins/describe-pins.ts";
+import { partsOf } from "../contract/projects/board-copies.ts";
+import { projectResource } from "../contract/projects/project.ts";
+import { projectAsSet } from "../contract/projects/revisions.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 import { explainUnreadyPod, type UnreadyCause } from "../contract/unready-pod.ts";
-
-/** The words that name one workload, with a session in its namespace. */
-export interface NamedWorkload {
-  readonly session: ObjectSession;
-  readonly words: readonly string[];
-}
+import { isProjectTarget } from "./named-rollouts.ts";
 
 export interface UnreadyPod extends UnreadyCause {
   readonly pod: Pod;
@@ -55,25 +53,61 @@ export interface PodProgress {
 
 const withoutBoards = { offline: [], steps: [], leftBehind: [], restIsDone: false };
 
+/** The objects that rarely change. Each list is undefined if the user may not read it. */
+export interface Surroundings {
+  /** The current one is last. */
+  readonly revisions: readonly WorkloadRevision[] | undefined;
+  /** Also undefined for a workload that has no pod on each board. */
+  readonly nodes: readonly Node[] | undefined;
+}
+
+/** A board that goes away changes the workload's status. The lists are read again then, and at every so many looks. */
+const looksMax = 8;
+
+export function createSurroundingsReader(session: ObjectSession): (workload: PlainObject) => Promise<Surroundings> {
+  let looks = 0;
+  let known: (Surroundings & { readonly version: string }) | undefined;
+  const unlessForbidden = ignoreStatus(httpStatus.forbidden);
+  return async (workload) => {
+    const version = `${workload.metadata.resourceVersion} ${Math.floor(looks / looksMax)}`;
+    looks += 1;
+    if (known?.version === version) return known;
+    const [stored, nodes] = await Promise.all([
+      readStoredRevisions(session.request, workload).catch(unlessForbidden),
+      viewAsSet(workload) && new ApiClient(session.api).list(nodeResource).catch(unlessForbidden),
+    ]);
+    known = { version, revisions: stored?.revisions, nodes: nodes?.items };
+    return known;
+  };
+}
+
+/** Undefined unless the workload is a DaemonSet, or a Project with a revision. */
+export function viewAsSet(workload: PlainObject): DaemonSet | undefined {
+  return isProject(workload)
+    ? projectAsSet(projectResource.schema.parse(workload))
+    : daemonSetResource.schema.safeParse(workload).data;
+}
+
+/** The pods of a Project are its boards' copies. */
 export async function readPodProgress(
   session: ObjectSession,
   workload: PlainObject,
   status: RolloutStatus | undefined,
+  { nodes }: Surroundings,
 ): Promise<PodProgress> {
   const pods = await readSelectedPods(session.request, workload);
   if (pods === undefined) return { ...withoutBoards, pods: [], unready: [], busy: [] };
   const client = new ApiClient(session.api);
   const waiting = pods.filter((pod) => isPodActive(pod) && !isPodReady(pod) && !isNoticePod(pod));
-  const events = waiting.length === 0 ? [] : await readProbeEvents(client, workload);
+  const events = waiting.length === 0 ? [] : await readProbeEvents(client, workload, waiting);
   const unready = waiting.flatMap((pod) => {
     const cause = explainUnreadyPod(pod, events);
     return cause === undefined ? [] : { ...cause, pod };
   });
   const busy = pods.filter((pod) => explainBusyPod(pod) !== undefined);
-  const set = daemonSetResource.schema.safeParse(workload).data;
+  const set = viewAsSet(workload);
   if (set === undefined) return { ...withoutBoards, pods, unready, busy };
-  const nodes = (await client.list(nodeResource).catch(ignoreStatus(httpStatus.forbidden)))?.items;
-  const own = pods.filter((pod) => controllerOf(pod)?.uid === set.metadata.uid);
+  const own = pods.filter((pod) => isProject(workload) || controllerOf(pod)?.uid === set.metadata.uid);
   const facts = { set, pods: own, isAway: (node: Node) => !isNodeReady(node) };
   const leftBehind = listLeftBehind({ ...facts, nodes, failures: status?.failures, nowMs: session.io.nowMs() });
   if (nodes === undefined) {
@@ -94,7 +128,7 @@ function withBoardFaults(steps: readonly NodeStep[], nodes: readonly Node[]): re
   return steps.map((step) => {
     const ready = readiness.get(step.node);
     if (step.step !== "owed" || ready?.status !== "False") return step;
-    return { ...step, why: `it is updated when this is mended: ${ready.message ?? "see `bramble status`"}` };
+    return { ...step, isConnected: true, why: `it is updated when this is mended: ${ready.message ?? "see `bramble status`"}` };
   });
 }
 
@@ -107,17 +141,14 @@ function isRestDone(steps: readonly NodeStep[]): boolean {
 }
 
 /** Adds the revision and the age of each pin. A pin without a step, as of a board that was removed, gets one. */
-export async function withPinAges(
-  session: ObjectSession,
+export function withPinAges(
   workload: PlainObject,
+  { revisions }: Surroundings,
   steps: readonly NodeStep[],
   nowMs: number,
-): Promise<readonly NodeStep[]> {
+): readonly NodeStep[] {
   const pins = readBoardPins(workload);
   if (pins.size === 0) return steps;
-  const revisions = await readRevisions(session.request, "daemonsets", workload.metadata).catch(
-    ignoreStatus(httpStatus.forbidden),
-  );
   const shown = new Set(steps.map(({ node }) => node));
   // Without the right to list Nodes there are no steps, and nothing is known about any board.
   const absence = steps.length > 0 ? { why: "the workload does not run there" } : {};
@@ -131,25 +162,32 @@ export async function withPinAges(
   });
 }
 
+/** An event of any pod of a board's copy counts for the copy. */
 async function readProbeEvents(
   client: ApiClient,
   { metadata: { namespace = "" } }: PlainObject,
+  pods: readonly Pod[],
 ): Promise<readonly Event[]> {
   const events = await client
     .list(eventResource, { namespace, fieldSelector: "reason=Unhealthy" })
     .catch(ignoreStatus(httpStatus.forbidden));
-  return events?.items ?? [];
+  const uids = new Map(pods.flatMap((pod) => partsOf(pod).map(({ metadata }) => [metadata.uid, pod.metadata.uid])));
+  return (events?.items ?? []).map((event) => ({
+    ...event,
+    involvedObject: { ...event.involvedObject, uid: uids.get(event.involvedObject.uid) },
+  }));
 }
 
-export function nameWorkload(session: ObjectSession, { kind, metadata }: PlainObject): NamedWorkload {
-  return { session: session.inNamespace(metadata.namespace ?? ""), words: [`${kind}/${metadata.name}`] };
+export function hasRevisions(target: Target): boolean {
+  return (
+    isProjectTarget(target) || (target.kind.group === "apps" && revisionResource(target.kind.plural) !== undefined)
+  );
 }
 
 /** Throws `UsageError` for kinds without revisions. */
 export function readRevisedWorkload(session: ObjectSession, target: Target): Promise<PlainObject> {
-  const { singular, plural, group } = target.kind;
-  if (group !== "apps" || revisionResource(plural) === undefined)
-    throw new UsageError(`a ${singular} has no revisions: use a deployment, daemonset or statefulset`);
+  if (!hasRevisions(target))
+    throw new UsageError(`a ${target.kind.singular} has no revisions: use a deployment, daemonset or statefulset`);
   return readObject(session.request, session.pathOf(target));
 }
 
@@ -161,6 +199,6 @@ export async function listRevisions(session: ObjectSession, target: Target): Pro
 export function requireRevision(revisions: readonly WorkloadRevision[], number: number | undefined): WorkloadRevision {
   const found = revisions.find(({ revision }) => revision === number);
   if (found !== undefined) return found;
-  const known = revisions.map(({ revision }) => revision).join(", ");
-  throw new UsageError(`there is no such revision: available are ${known || "none"}`);
+  const known = revisions.map(({ revision }) => revision).sort((one, other) => one - other);
+  throw new UsageError(`there is no such revision: available are ${known.join(", ") || "none"}`);
 }

@@ -41,15 +41,20 @@ export function isGenerationObserved(object: PlainObject): boolean {
   return status.observedGeneration >= metadata.generation;
 }
 
-/** Returns a progress line, and whether the rollout is complete. Throws `UsageError` if it is stuck. */
+/**
+ * Returns a progress line, and whether the rollout is complete. Throws `UsageError` if it is stuck. `subject` names the
+ * workload in the line.
+ */
 export function describeRolloutProgress(
   kind: string,
   name: string,
   object: PlainObject,
+  subject = `${kind} "${name}"`,
 ): { done: boolean; line: string } {
   const { spec, status } = workloadSchema.parse(object);
   if (!isGenerationObserved(object)) return { done: false, line: `Waiting for ${kind} spec update to be observed...` };
-  const isDaemonSet = kind === "daemonset";
+  const isDaemonSet = kind === "daemonset" || kind === "project";
+  const pods = kind === "project" ? "boards" : "pods";
   const wanted = isDaemonSet ? status.desiredNumberScheduled : (spec.replicas ?? 1);
   // A StatefulSet leaves the pods below its partition as they are.
   const partition = Math.min(spec.updateStrategy?.rollingUpdate?.partition ?? 0, wanted);
@@ -64,17 +69,17 @@ export function describeRolloutProgress(
     const cause = successor === undefined ? "" : ` The old pod keeps running, because ${successor.message}.`;
     throw new UsageError(`${stuck.message ?? "The rollout is stuck."}${cause} ${advice}`);
   }
-  const waiting = `Waiting for ${kind} "${name}" rollout to finish:`;
+  const waiting = `Waiting for ${subject} rollout to finish:`;
   const wait = successor?.message ?? rolloutWaitMessage(status.conditions);
   const why = wait === undefined ? "" : ` (${wait})`;
   if (updated < wanted - partition)
     return {
       done: false,
-      line: `${waiting} ${updated} out of ${wanted - partition} new pods have been updated...${why}`,
+      line: `${waiting} ${updated} out of ${wanted - partition} ${kind === "project" ? pods : "new pods"} have been updated...${why}`,
     };
   if (kind === "deployment" && status.replicas > updated)
     return { done: false, line: `${waiting} ${status.replicas - updated} old replicas are pending termination...` };
   if (available < wanted)
-    return { done: false, line: `${waiting} ${available} of ${wanted} updated pods are available...` };
-  return { done: true, line: `${kind} "${name}" successfully rolled out` };
+    return { done: false, line: `${waiting} ${available} of ${wanted} updated ${pods} are available...` };
+  return { done: true, line: `${subject} successfully rolled out` };
 }

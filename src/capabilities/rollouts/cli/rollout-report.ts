@@ -15,17 +15,34 @@ const startMsMax = 120_000;
 
 const owedWords = "it is updated when it returns";
 
+export interface ShownStep extends NodeStep {
+  /** In an application's steps: the revision that the board runs; a dash if it runs none. */
+  readonly revision?: string;
+  /** Whether a board that is owed the update is online, but not ready. */
+  readonly isConnected?: boolean;
+}
+
 /** Formats the boards' progress: a table on the first call (unless all are done), then a line per changed board. */
-export function formatBoardSteps(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {
-  const cells = ({ node, step, why }: NodeStep) =>
-    step === "owed" && why === undefined
-      ? [node, "offline", owedWords]
-      : [node, step === "owed" ? "not ready" : step, toOneLine(why ?? "", causeLengthMax)];
-  if (before === undefined)
-    return steps.every(({ step }) => step === "done") ? "" : textTable([["NODE", "STEP", "WHY"], ...steps.map(cells)]);
-  const known = new Set(before.map((step) => `${cells(step)}`));
-  const changed = steps.map(cells).filter((row) => !known.has(`${row}`));
-  return changed.map(([node, step, why]) => `${node}: ${step}${why && ` (${why})`}\n`).join("");
+export function formatBoardSteps(steps: readonly ShownStep[], before: readonly ShownStep[] | undefined): string {
+  const cells = ({ step, why, isConnected }: ShownStep) =>
+    step === "owed" && !isConnected
+      ? ["offline", why ?? owedWords]
+      : [step === "owed" ? "not ready" : step, toOneLine(why ?? "", causeLengthMax)];
+  const row = (step: ShownStep) => [step.node, ...(step.revision === undefined ? [] : [step.revision]), ...cells(step)];
+  if (before === undefined) {
+    const heads = steps[0]?.revision === undefined ? ["NODE"] : ["BOARD", "REVISION"];
+    return steps.every(({ step }) => step === "done") ? "" : textTable([[...heads, "STEP", "WHY"], ...steps.map(row)]);
+  }
+  const known = new Set(before.map((step) => `${row(step)}`));
+  const formatLine = (each: ShownStep) => {
+    const [step, why] = cells(each);
+    const revision = each.revision === undefined || each.revision === "-" ? "" : `revision ${each.revision}, `;
+    return `${each.node}: ${revision}${step}${why && ` (${why})`}\n`;
+  };
+  return steps
+    .filter((step) => !known.has(`${row(step)}`))
+    .map(formatLine)
+    .join("");
 }
 
 /** Returns one line for each cause that keeps pods from being ready, apart from those in the boards' steps. */

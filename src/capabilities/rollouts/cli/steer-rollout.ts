@@ -11,7 +11,8 @@ import { toOneLine } from "#lib/one-line.ts";
 import { readRolloutStatus } from "../contract/history/read-history.ts";
 import { approvalPatch, pausePatch } from "../contract/patches.ts";
 import { overrideForUndo } from "./busy-pods.ts";
-import { listRevisions, type NamedWorkload, requireRevision } from "./rollout-objects.ts";
+import { isProjectTarget, type NamedRollout } from "./named-rollouts.ts";
+import { hasRevisions, listRevisions, requireRevision } from "./rollout-objects.ts";
 
 /** Throws `UsageError` for built-in kinds that have no rollouts. Custom kinds may have them. */
 export function requireRollout({ kind: { group, plural, singular } }: Target): void {
@@ -26,6 +27,7 @@ export async function restartRollout(
 ): Promise<void> {
   const target = parseTarget(session.kinds, words);
   requireRollout(target);
+  if (isProjectTarget(target)) throw new UsageError("name the application to restart it, as in `app/shop`");
   const verbs = await findKindCommands(kinds, target.kind)?.load();
   if (verbs?.restart) return verbs.restart(session, await readObject(session.request, session.pathOf(target)));
   const annotations = { "kubectl.kubernetes.io/restartedAt": formatTime(session.io.nowMs()) };
@@ -35,29 +37,22 @@ export async function restartRollout(
 
 /** Pauses or resumes a workload. A paused workload keeps its pods even if its template changes. */
 export async function setPaused(
-  { session, words }: NamedWorkload,
+  { session, target, shown }: NamedRollout,
   isPaused: boolean,
   kinds: readonly KindCommands[],
 ): Promise<void> {
-  const target = parseTarget(session.kinds, words);
-  const { group, plural, singular } = target.kind;
-  const isWorkload = group === "apps" && revisionResource(plural) !== undefined;
-  if (!isWorkload && findKindCommands(kinds, target.kind) === undefined)
+  const { plural, singular } = target.kind;
+  if (!hasRevisions(target) && findKindCommands(kinds, target.kind) === undefined)
     throw new UsageError(`a ${singular} cannot be paused or resumed: use a deployment, daemonset or statefulset`);
   await mergePatch(session, target, pausePatch(plural, isPaused));
-  session.io.out(`${formatObjectName(target.kind, target.name)} ${isPaused ? "paused" : "resumed"}\n`);
+  session.io.out(`${shown} ${isPaused ? "paused" : "resumed"}\n`);
 }
 
 /** Approves the waiting stage of each workload that has one. Throws `UsageError` if none has. */
-export async function approveStages(
-  workloads: readonly NamedWorkload[],
-  kinds: readonly KindCommands[],
-): Promise<void> {
+export async function approveStages(workloads: readonly NamedRollout[], kinds: readonly KindCommands[]): Promise<void> {
   const refusals: string[] = [];
-  for (const { session, words } of workloads) {
-    const target = parseTarget(session.kinds, words);
+  for (const { session, target, shown } of workloads) {
     requireRollout(target);
-    const shown = formatObjectName(target.kind, target.name);
     const workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
     const verbs = await findKindCommands(kinds, target.kind)?.load();
     const { approval, message } =
@@ -84,6 +79,7 @@ function mergePatch(session: ObjectSession, target: Target, body: object): Promi
 /** Rolls back to a revision; 0 means the latest earlier revision that has not failed. */
 export async function undoRollout(session: ObjectSession, words: readonly string[], toRevision: number): Promise<void> {
   const target = parseTarget(session.kinds, words);
+  if (isProjectTarget(target)) throw new UsageError("name the application to undo its last change, as in `app/shop`");
   const revisions = await listRevisions(session, target);
   const previous = revisions.slice(0, -1).findLast(({ failure }) => failure === undefined);
   const chosen = requireRevision(revisions, toRevision === 0 ? previous?.revision : toRevision);

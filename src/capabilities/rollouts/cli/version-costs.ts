@@ -1,4 +1,5 @@
 /** Says what the images of a workload's current version have cost each site's uplink. */
+
 import { nodeResource } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { listContainers } from "#api/rules/template-containers.ts";
@@ -7,6 +8,7 @@ import { formatSiteCosts, sumReportedCosts } from "#capabilities/images/contract
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { ApiClient } from "#client/api-client.ts";
+import { viewAsSet } from "./rollout-objects.ts";
 
 /** Empty if no site reports a cost, as in a fleet on one LAN, or if the user may not list Nodes. */
 export async function describeVersionCosts(
@@ -17,7 +19,7 @@ export async function describeVersionCosts(
   const newestFirst = pods.toSorted(({ metadata: one }, { metadata: other }) =>
     (other.creationTimestamp ?? "").localeCompare(one.creationTimestamp ?? ""),
   );
-  const digests = listContainers(workload["spec"]).flatMap(({ name, image }) =>
+  const digests = listContainers(viewAsSet(workload)?.spec ?? workload["spec"]).flatMap(({ name, image }) =>
     newestFirst.flatMap((pod) => findDigest(pod, name, image) ?? []).slice(0, 1),
   );
   if (digests.length === 0) return "";

@@ -19,14 +19,14 @@ import {
 } from "../contract/annotations.ts";
 import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
 import { unreadablePinsWarnings } from "../contract/pins/describe-pins.ts";
-import { projectResource } from "../contract/projects/project.ts";
 import { boardCopy, turnOrder } from "../contract/projects/membership.ts";
+import { projectResource } from "../contract/projects/project.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { pinStampAnnotation } from "../contract/values/stamped-copies.ts";
 import { stopQuestionRules } from "./busy/question-rules.ts";
 import { checkPinnedTemplates, completePins } from "./pins/admission.ts";
-import { recordTemplateAuthor } from "./record-author.ts";
+import { forgetUndoOnApply, recordTemplateAuthor } from "./record-author.ts";
 import { refuseSteeredService } from "./steered-services.ts";
 import { hasValuesOfOtherBoards } from "./values/board-access.ts";
 import { authorizeVariantWrite, validateVariantMetadata } from "./values/check-variants.ts";
@@ -47,7 +47,14 @@ export const rolloutsApiPlugin: ApiPlugin = {
     ...stopQuestionRules,
   ],
   admission: {
-    afterDefaults: [keepStampOnReplace, completePins, recordTemplateAuthor, validateVariantMetadata, addPodStamp],
+    afterDefaults: [
+      keepStampOnReplace,
+      completePins,
+      recordTemplateAuthor,
+      forgetUndoOnApply,
+      validateVariantMetadata,
+      addPodStamp,
+    ],
     authorize: [authorizeVariantWrite, protectCopies],
     validate: [refuseSteeredService, checkPinnedTemplates],
   },

@@ -7,6 +7,7 @@ import { revisionResource } from "#api/rules/workload-revisions.ts";
 import type { MutatingStep, ObjectAdmissionRequest } from "#apiserver/admission/admission.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { sameJson } from "#lib/same-json.ts";
+import { undoneAnnotation } from "../contract/annotations.ts";
 import { isByFleet, isProjectRequest } from "./steered-services.ts";
 
 /** Only a workload that already uses Bramble's annotations or labels gets the annotation. Others stay as in Kubernetes. */
@@ -43,3 +44,13 @@ function readRevised(object: ApiObject | undefined): unknown {
   const { current: _, ...applied } = object.spec;
   return object.kind === "Project" ? applied : object.spec["template"];
 }
+
+/** An undo is news only until a user applies another change, which may leave the boards' version as it is. */
+export const forgetUndoOnApply: MutatingStep = (_, request) => {
+  const { object, oldObject, subresource } = request;
+  if (!isProjectRequest(request) || subresource) return object;
+  const { [undoneAnnotation]: mark, ...annotations } = object.metadata.annotations ?? {};
+  const isEarlier = mark !== undefined && mark === oldObject?.metadata.annotations?.[undoneAnnotation];
+  if (!isEarlier || sameJson(readRevised(oldObject), readRevised(object))) return object;
+  return { ...object, metadata: { ...object.metadata, annotations } };
+};

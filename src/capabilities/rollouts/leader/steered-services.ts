@@ -1,12 +1,13 @@
 /** Refuses to pin, pause or approve one service of a Project, whose boards follow only the Project's annotations. */
+
 import { ApiError } from "#api/api-error.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
-import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
+import { composeProjectLabel, projectNameFromKey } from "#api/rules/applications/application-ref.ts";
 import { pinnedBoards } from "#api/rules/daemon-set/board-pins.ts";
 import { forbidden } from "#api/validation/cause.ts";
 import type { AdmissionRequest, ValidatingStep } from "#apiserver/admission/admission.ts";
+import { objectKey } from "#apiserver/storage/object-key.ts";
 import { approvedAnnotation, pausedAnnotation } from "../contract/annotations.ts";
-import { projectOfSet } from "../contract/projects/membership.ts";
 import { projectResource } from "../contract/projects/project.ts";
 
 /** The field manager of the pins that the leader copies from a Project. */
@@ -20,21 +21,24 @@ const verbs = [
 ];
 
 /** A new DaemonSet passes, because a restored one has the leader's copy of the pins. */
-export const refuseSteeredService: ValidatingStep = (_, request) => {
+export const refuseSteeredService: ValidatingStep = ({ fleet }, request) => {
   const { resource, subresource, namespace, name, object, oldObject } = request;
-  if (object === undefined || oldObject === undefined || subresource) return undefined;
-  const project = projectOfSet(object);
-  if (project === undefined || isByFleet(request) || request.query["fieldManager"] === pinCopyManager) return undefined;
-  for (const { key, set, remove } of verbs) {
+  const project = object?.kind === "DaemonSet" ? object.metadata.labels?.[composeProjectLabel] : undefined;
+  if (!object || !oldObject || project === undefined || subresource || isByFleet(request)) return undefined;
+  if (request.query["fieldManager"] === pinCopyManager) return undefined;
+  const [change] = verbs.flatMap(({ key, set, remove }) => {
     const read = ({ metadata }: ApiObject) => metadata.annotations?.[key];
     const verb = read(object) === undefined ? remove : set;
-    if (verb === undefined || read(object) === read(oldObject)) continue;
+    return verb === undefined || read(object) === read(oldObject) ? [] : { key, verb };
+  });
+  if (change === undefined) return undefined;
+  return fleet.get(objectKey(projectResource, { namespace, name: project })).then((stored) => {
+    if (stored === undefined) return undefined;
     const application = projectNameFromKey(project);
-    const command = `bramble rollout ${verb} app/${application} -n ${namespace}`;
+    const command = `bramble rollout ${change.verb} app/${application} -n ${namespace}`;
     const why = `${name} is a service of the application ${application}, which rolls out as a whole: use \`${command}\``;
-    throw ApiError.invalid(resource, name, [forbidden(`metadata.annotations[${key}]`, why)]);
-  }
-  return undefined;
+    throw ApiError.invalid(resource, name, [forbidden(`metadata.annotations[${change.key}]`, why)]);
+  });
 };
 
 export function isProjectRequest({ resource: { group, plural } }: AdmissionRequest): boolean {

@@ -11,6 +11,9 @@ import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { dependencyWaitReason } from "#api/rules/pod-health.ts";
 import { readWorkloadState } from "#api/rules/workload-state.ts";
 import { httpStatus, ignoreStatus } from "#api/send-request.ts";
+import { findProjectOf, readStoredRevisions } from "#capabilities/rollouts/contract/history/read-history.ts";
+import { findRevisionOfVersion } from "#capabilities/rollouts/contract/pins/choose-revisions.ts";
+import { projectVersionOf } from "#capabilities/rollouts/contract/projects/board-copies.ts";
 import { readOverview } from "#cli/objects/get-applications.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
@@ -98,15 +101,18 @@ export async function printContainers(
   );
   const offline = pods.length === 0 ? new Set<string>() : await listOfflineBoards(session, project.namespace);
   const state = flags.status ?? flags.filter;
+  const revisions = await readRevisionsOfPods(session, workloads, pods);
   const rows = workloads
     .flatMap((workload) => describeContainers(workload, pods, services ?? [], io.nowMs()))
+    .map((row) => ({ ...row, Revision: revisions.get(row.Name) }))
     .map((row) => (offline.has(row.Board) && row.State !== "exited" ? { ...row, ...describeUnknown(row) } : row))
     .map((row) =>
       row.PinnedSince ? { ...row, Status: `${row.Status}, pinned for ${formatAge(row.PinnedSince, io.nowMs())}` } : row,
     )
     .filter(({ Service }) => isChosen(Service, flags.names))
     .filter(({ State }) => (state === undefined ? flags.all || State !== "exited" : State === state));
-  const columns = ["Name", "Image", "Service", "Status", "Board", "Ports"] as const;
+  const ofGlobal = revisions.size > 0 ? (["Revision"] as const) : [];
+  const columns = ["Name", "Image", "Service", "Status", "Board", ...ofGlobal, "Ports"] as const;
   if (flags.services || flags.quiet)
     printNames(
       session,
@@ -117,9 +123,24 @@ export async function printContainers(
     io.out(
       textTable([
         columns.map((column) => column.toUpperCase()),
-        ...rows.map((row) => columns.map((column) => row[column])),
+        ...rows.map((row) => columns.map((column) => `${row[column] ?? ""}`)),
       ]),
     );
+}
+
+/** Returns the revision that each pod's board runs, by the names of the pods of global services. */
+async function readRevisionsOfPods(
+  { quietRequest }: ObjectSession,
+  [workload]: readonly DataWorkload[],
+  pods: readonly Pod[],
+): Promise<ReadonlyMap<string, number | undefined>> {
+  const global = pods.filter(projectVersionOf);
+  const project = workload && global.length > 0 && (await findProjectOf(quietRequest, workload.object));
+  const revisions = project && (await ignoreForbidden(readStoredRevisions(quietRequest, project)))?.revisions;
+  if (!revisions) return new Map();
+  return new Map(
+    global.map((pod) => [pod.metadata.name, findRevisionOfVersion(revisions, projectVersionOf(pod))?.revision]),
+  );
 }
 
 /** The boards of the namespace's pods that are offline. Empty if the voter does not tell this user. */

@@ -28,7 +28,7 @@ const none: RemainingBoards = { excused: [], restIsDone: false };
 /** `pods` are the workload's own. No board is excused if the service works nowhere. */
 export async function findRemainingBoards(
   session: ObjectSession,
-  { object }: DataWorkload,
+  { object }: Pick<DataWorkload, "object">,
   pods: readonly Pod[],
 ): Promise<RemainingBoards> {
   const set = daemonSetResource.schema.safeParse(object).data;

@@ -34,6 +34,7 @@ import {
   listServiceNames,
   type ProjectChoice,
 } from "./find-project.ts";
+import { type Awaited, createProjectWait } from "./project-wait.ts";
 import { findRemainingBoards, findRestartObstacle } from "./remaining-boards.ts";
 
 export interface WaitFlags {
@@ -189,6 +190,7 @@ export async function waitUntilReady(
   if (!wait) return;
   const { io } = session;
   const earlierUndos = (await fetchWorkloads(session, workloads)).flatMap(({ object }) => rollbackWarnings(object));
+  const lookAtProject = workloads[0] && (await createProjectWait(session, workloads[0].object));
   // The first pause lets the fleet replace the pods that failed before this command.
   await io.pause(settleMs);
   let awaitedMs = io.nowMs();
@@ -198,11 +200,16 @@ export async function waitUntilReady(
     const live = await fetchWorkloads(session, workloads);
     for (const workload of live) requireNoFailure(workload, earlierUndos);
     const stopped = await readStoppedServices(session, live);
-    const unproven = await readUnprovenServices(session, live);
-    const starting = [...(await readStartingServices(session, live)), ...stopped, ...unproven];
+    const alone = live.filter(({ object }) => lookAtProject === undefined || object.kind !== "DaemonSet");
+    const starting: readonly Awaited[] = [
+      ...(await readStartingServices(session, alone)),
+      ...stopped,
+      ...(await readUnprovenServices(session, alone)),
+      ...((await lookAtProject?.()) ?? []),
+    ];
     for (const line of [
-      ...(await listWaitsForPerson(session, live)),
-      ...[...stopped, ...unproven].flatMap(({ waits }) => waits),
+      ...(await listWaitsForPerson(session, alone)),
+      ...starting.flatMap(({ waits = [] }) => waits),
     ]) {
       if (!said.has(line)) io.err(line);
       said.add(line);

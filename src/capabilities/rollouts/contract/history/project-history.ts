@@ -73,10 +73,10 @@ export async function addServiceChanges(
   const all = listProjectRevisions(project, stored);
   const { namespace, name } = project.metadata;
   const query = { labelSelector: `${composeProjectLabel}=${name}` };
-  const sets = all.some(({ replicated }) => replicated.length > 0)
-    ? await listObjects(send, { resource: "replicasets", namespace }, query).catch(ignoreStatus(httpStatus.forbidden))
-    : undefined;
-  const kept = [...stored, ...(sets ?? [])];
+  const lists = ["controllerrevisions", "replicasets"].map((resource) =>
+    listObjects(send, { resource, namespace }, query).catch(ignoreStatus(httpStatus.forbidden)),
+  );
+  const kept = (await Promise.all(lists)).flatMap((list) => list ?? []);
   const findIn = (revision: ProjectRevision | undefined, service: string) =>
     findServiceRevision(kept, service, mapServices(revision).get(service)?.version);
   return entries.map((entry) => {

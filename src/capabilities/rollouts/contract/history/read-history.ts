@@ -82,15 +82,21 @@ export function isProject({ apiVersion, kind }: PlainObject): boolean {
   return kind === "Project" && apiVersion === "bramble.io/v1";
 }
 
-/** Lists the revisions of a workload or a Project, the current one last. `stored` are the objects of a Project's namespace. */
+/** Lists the revisions of a workload or a Project, the current one last. `stored` are a Project's objects. */
 export async function readStoredRevisions(
   send: SendRequest,
   workload: PlainObject,
 ): Promise<{ readonly revisions: readonly WorkloadRevision[]; readonly stored: readonly PlainObject[] }> {
   const { kind, metadata } = workload;
   if (!isProject(workload)) return { revisions: await readRevisions(send, resourceOfKind(kind), metadata), stored: [] };
-  const stored = await listObjects(send, { resource: "controllerrevisions", namespace: metadata.namespace });
+  const stored = await listStoredRevisions(send, workload);
   return { revisions: listRevisionsOfProject(workload as unknown as Project, stored), stored };
+}
+
+/** Lists the ControllerRevisions of a Project. */
+export function listStoredRevisions(send: SendRequest, { metadata }: PlainObject): Promise<readonly PlainObject[]> {
+  const query = { labelSelector: `${podProjectLabel}=${metadata.name}` };
+  return listObjects(send, { resource: "controllerrevisions", namespace: metadata.namespace }, query);
 }
 
 /** The current revision comes last, although it keeps its number after an undo. */

@@ -34,10 +34,9 @@ import {
   versionOfRevision,
 } from "../../contract/pins/choose-revisions.ts";
 import { formatBoardPins, pinnedBoardsMax } from "../../contract/pins/pins-patch.ts";
-import { projectOfSet } from "../../contract/projects/membership.ts";
 import type { Project } from "../../contract/projects/project.ts";
 import { listGlobalServices, projectAsSet } from "../../contract/projects/revisions.ts";
-import { isByFleet, isProjectRequest } from "../steered-services.ts";
+import { isByFleet, isProjectRequest, refuseSteeredService } from "../steered-services.ts";
 
 const boardsSchema = z.array(z.string().refine((name) => dnsSubdomain(name) === undefined)).min(1);
 const versionSchema = z.string().refine((text) => text !== "" && labelValue(text) === undefined);
@@ -56,21 +55,22 @@ const readText = (object: ApiObject | undefined) => object?.metadata.annotations
 export const completePins: MutatingStep = (context, request) => {
   const { resource, subresource, object, oldObject, query } = request;
   const isWorkload = resource.group === "apps" && revisionResource(resource.plural) !== undefined;
-  if (!(isWorkload || isProjectRequest(request)) || subresource || isCopiedByFleet(request)) return object;
+  if (!(isWorkload || isProjectRequest(request)) || subresource) return object;
   const text = readText(object);
   const stored = readText(oldObject);
   if (text === stored) return object;
   // `kubectl replace` sends the manifest alone, and must not update the pinned boards.
   if (text === undefined)
     return query["fieldManager"] === "kubectl-replace" ? request.settle(withText(object, stored)) : object;
-  // A service has a copy of its Project's pins, which `refuseSteeredService` guards.
-  if (projectOfSet(object) !== undefined) return object;
   if (isWorkload && resource.plural !== "daemonsets")
     throw refuse(request, "only a DaemonSet has a pod on each board, so only its boards can be pinned");
-  return resolvePins(context, request, parseWritten(request, text));
+  // A pin of a service is refused first, because its fault would be about revisions that users do not see.
+  return Promise.resolve(refuseSteeredService(context, request)).then(() =>
+    resolvePins(context, request, parseWritten(request, text)),
+  );
 };
 
-/** The leader moves pins between a Project and its services. They have passed admission, and keep their times. */
+/** The leader moves pins between a Project and its services. They have passed admission before. */
 function isCopiedByFleet(request: Submitted): boolean {
   const isOfProject = request.object?.metadata.labels?.[composeProjectLabel] !== undefined || isProjectRequest(request);
   return isOfProject && isByFleet(request);
@@ -94,15 +94,17 @@ async function resolvePins(
   written: readonly WrittenPin[],
 ): Promise<ApiObject> {
   const { object, oldObject, warn } = request;
-  const revisions = oldObject === undefined ? [] : listRevisions(oldObject, await readStored(context, oldObject));
+  const isCopy = isCopiedByFleet(request);
+  const revisions =
+    oldObject === undefined || isCopy ? [] : listRevisions(oldObject, await readStored(context, oldObject));
   const before = readBoardPins(oldObject ?? { metadata: {} });
   const now = formatTime(context.clock.now());
   const pins = new Map<string, BoardPin>();
   for (const entry of written) {
     const version = resolveVersion(request, entry, revisions);
-    const given = oldObject === undefined && "version" in entry ? entry.since : undefined;
+    const given = (oldObject === undefined || isCopy) && "version" in entry ? entry.since : undefined;
     const added = entry.boards.filter((board) => before.get(board)?.version !== version);
-    const fault = added.length === 0 ? undefined : findFault(object, revisions, version);
+    const fault = added.length === 0 || isCopy ? undefined : findFault(object, revisions, version);
     // A restored or exported DaemonSet comes without its revisions, and must still be created.
     if (fault !== undefined && oldObject === undefined)
       warn(

@@ -10,8 +10,8 @@ import { resolvePercent } from "#api/meta/int-or-string.ts";
 import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
 import { type BoardPin, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { hashLabel, templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { templateVersion } from "#api/rules/deployment/template-text.ts";
 import { revisionData } from "#api/rules/template-revision.ts";
-import { templateVersion } from "#controllers/deployment/template-text.ts";
 import { controllerReference } from "#controllers/pod-from-template.ts";
 import { canonicalJson } from "#lib/canonical-json.ts";
 import { lifetimes } from "#lib/lifetimes.ts";
@@ -118,7 +118,8 @@ function summarizeServices(group: ProjectGroup, services: readonly ServiceVersio
     ({ matchExpressions, matchFields }) => matchExpressions.length + matchFields.length === 0,
   );
   // The API drops empty lists, which would change the hash. An empty term selects no board.
-  const withoutEmpty = (lists: object) => Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0));
+  const withoutEmpty = (lists: object) =>
+    Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0));
   const nodeSelectorTerms = terms.length === 0 ? [{}] : terms.map(withoutEmpty);
   return podTemplateSpecSchema.parse({
     metadata: { annotations: { [globalServices.key]: globalServices.text([...services]) } },

@@ -134,9 +134,14 @@ export class RevisionMaker {
       );
     for (const set of listAppliedMembers(group))
       await this.#keeper.syncRevisions(set, templateHash(set), isInUse(set), signal);
-    const changed = listAppliedMembers(group).find(
-      (set) => group.findService(current?.version, set.metadata.name)?.hash !== templateHash(set),
+    const replicated = candidate.replicated.find(
+      ({ name, version }) => !current?.replicated.some((each) => each.name === name && each.version === version),
     );
+    const changed =
+      listAppliedMembers(group).find(
+        (set) => group.findService(current?.version, set.metadata.name)?.hash !== templateHash(set),
+      ) ??
+      (replicated && this.#findDeployment(group, replicated.name));
     // The description is that of the last apply, and so not of a later change.
     const { description: _, ...undescribed } = candidate.applied;
     const revision =

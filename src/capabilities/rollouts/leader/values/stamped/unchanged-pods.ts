@@ -4,8 +4,8 @@ import { isPodActive } from "#api/kinds/pod-state.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import { isConditionTrue } from "#api/meta/condition.ts";
 import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
+import { canonicalTemplateText } from "#api/rules/deployment/template-text.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
-import { canonicalTemplateText } from "#controllers/deployment/template-text.ts";
 import { inParallel } from "#lib/in-parallel.ts";
 import {
   podStampAnnotation,

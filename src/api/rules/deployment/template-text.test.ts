@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
+import { podTemplateSpecSchema } from "../../kinds/pod-template.ts";
 import { canonicalTemplateText } from "./template-text.ts";
 
 const template = (resources: object, port: object) =>

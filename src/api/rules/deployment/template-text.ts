@@ -1,10 +1,11 @@
 /** Compares pod templates, and derives the hash in a ReplicaSet's name. */
-import { withPodDefaults } from "#api/kinds/pod-defaults.ts";
-import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
-import { templateHashLabel } from "#api/rules/deployment/names.ts";
+
 import { canonicalJson } from "#lib/canonical-json.ts";
 import { hashName } from "#lib/hash-name.ts";
 import { memoize } from "#lib/memoize.ts";
+import { withPodDefaults } from "../../kinds/pod-defaults.ts";
+import type { PodTemplateSpec } from "../../kinds/pod-template.ts";
+import { templateHashLabel } from "./names.ts";
 
 /**
  * Returns a text for comparing templates, ignoring the hash label, empty lists and pod defaults. `kubectl rollout undo`
