@@ -115,6 +115,12 @@ export class ClientLine extends Duplex {
     return true;
   }
 
+  /** Acknowledges a message. Without a reason code this packet is alike in all versions of MQTT, and needs no encoder. */
+  acknowledge(cmd: "puback" | "pubrec", messageId: number): void {
+    this.uncork();
+    this.#writePacket(Buffer.from([cmd === "puback" ? 0x40 : 0x50, 2, messageId >> 8, messageId & 0xff]));
+  }
+
   /** Sends a packet with a reason, and with its text if the client has space for that. */
   sendReason(packet: Packet, { reason, text }: Explanation): void {
     const coded = { ...packet, reasonCode: reasonCodes[reason], returnCode: returnCodes[reason] ?? 5 };

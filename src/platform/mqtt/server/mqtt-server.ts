@@ -94,8 +94,10 @@ export class MqttServer {
       // Aedes' heartbeat is only for clusters of brokers with a shared store, so make it rare.
       heartbeatInterval: 24 * 60 * 60 * 1_000,
     });
-    // As options, the first limit could not change, and the second could not be 0.
     Object.defineProperties(this.#aedes, {
+      // The handler has routed the message, so Aedes need not copy it for its own router.
+      publish: { value: (_packet: unknown, client: unknown, done = client) => (done as (() => void) | undefined)?.() },
+      // As options, the first limit could not change, and the second could not be 0.
       maximumPacketSize: { get: readPacketBytesMax },
       clampSessionExpiry: { value: (seconds: number) => Math.min(seconds, sessionSecondsMax) },
     });

@@ -161,7 +161,7 @@ export class PodConnection implements ClientHandler {
     const isVersion5 = line.hello?.protocolVersion === 5;
     // MQTT 3.1.1 can refuse a message only by closing the connection. The client would repeat one that is too large for
     // ever, and send no other. So that is acknowledged; the forwarder has counted its loss.
-    if (result === "stored" || (result === "tooLarge" && !isVersion5)) line.send({ cmd, messageId, reasonCode: 0 });
+    if (result === "stored" || (result === "tooLarge" && !isVersion5)) line.acknowledge(cmd, messageId);
     else if (isVersion5) {
       // A refusal ends the exchange, unless the client misses it.
       if (cmd === "pubrec" && !line.destroyed) received.release(messageId);
