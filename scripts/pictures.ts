@@ -32,15 +32,8 @@ async function photographDemo(page: Page): Promise<void> {
   page.setDefaultTimeout(120_000);
   await page.goto(demo.link);
   await page.getByRole("link", { name: "sensor", exact: true }).first().waitFor();
-  await visitor.bramble(
-    "set",
-    "image",
-    "daemonset/sensor",
-    "sensor=example.org/sensor:2",
-    "--kubeconfig",
-    demo.kubeconfig,
-  );
-  await visitor.bramble("rollout", "status", "daemonset/sensor", "--kubeconfig", demo.kubeconfig);
+  await visitor.bramble("set", "image", "app/sensor", "sensor=example.org/sensor:2", "--kubeconfig", demo.kubeconfig);
+  await visitor.bramble("rollout", "status", "app/sensor", "--kubeconfig", demo.kubeconfig);
   await open(page, "#/boards/pi-3");
   await page.getByRole("button", { name: "Pull the plug" }).click();
   await page.getByRole("button", { name: "Plug in" }).click();
@@ -73,9 +66,9 @@ async function photographRollout(page: Page): Promise<void> {
   await page.goto(demo.link);
   await page.getByRole("link", { name: "kiosk", exact: true }).first().waitFor();
   await hideDemoParts(page, demo);
-  await page.evaluate('location.hash = "#/workloads/default/daemonsets/kiosk"');
+  await page.evaluate('location.hash = "#/workloads/default/projects/default.kiosk"');
   await page.getByRole("button", { name: "Approve" }).waitFor();
-  await open(page, "#/workloads/default/daemonsets/kiosk");
+  await open(page, "#/workloads/default/projects/default.kiosk");
   await save(page, "rollout");
   await page.context().unrouteAll();
 }

@@ -94,7 +94,8 @@ export async function showApplicationStatus(
       isOwn(own) ||
       projects.some(({ resource, name }) => resource === own.resource && name === own.name),
   );
-  const text = overviewText({ applications, projects, attention, claims: [] }, [], io.nowMs(), applications);
+  const listed = [...projects.filter(({ versions }) => versions && applications.length > 1), ...applications];
+  const text = overviewText({ applications, projects, attention, claims: [] }, [], io.nowMs(), listed);
   const idle = `${name} in the namespace ${namespace} has no workload that runs or is about to`;
   io.out(text.trimStart() || `${idle}. \`bramble get apps -A\` lists all namespaces.\n`);
 }

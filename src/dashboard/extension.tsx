@@ -118,6 +118,8 @@ interface SectionProps {
   readonly workload: { readonly workload: WorkloadState };
   /** The view "Revisions" of the card "History". */
   readonly workloadRevisions: { readonly workload: WorkloadState };
+  /** The button that returns a whole application to a revision of its Project. */
+  readonly revisionActions: RevisionChoice;
   /** A section with the content of a ConfigMap or Secret; if `board` is set, with that board's values. */
   readonly config: { readonly place: ConfigPlace; readonly board: string | undefined };
   /** A section on the storage page, after the claims. */
@@ -126,6 +128,14 @@ interface SectionProps {
   readonly trash: object;
   /** Notices and buttons below the description of a claim's safety. */
   readonly claimSafety: { readonly claim: ClaimState };
+}
+
+export interface RevisionChoice {
+  readonly project: WorkloadState;
+  readonly revision: number;
+  readonly label: string;
+  /** The question before it. */
+  readonly title: string;
 }
 
 export interface PlacementChange {

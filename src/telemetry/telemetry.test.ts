@@ -125,15 +125,15 @@ async function createDaemonSet(client: ApiClient, status: object): Promise<strin
 
 it("counts the versions that the boards run, not the one that the workload asks for", async () => {
   const { client, telemetry, soon, soonAt } = await startTelemetry();
-  await createDaemonSet(client, {});
-  await soon("daemonsets/web").toMatchObject({ versions: [{ current: true, boards: 1, offline: 0 }] });
+  await createDaemonSet(client, { updatedNumberScheduled: 1 });
+  await soon("daemonsets/web").toMatchObject({ updated: 1, versions: [{ current: true, boards: 1, offline: 0 }] });
   const set = await client.get(daemonSetResource, placeOf("web"));
   const { template } = set.spec;
   const containers = template.spec.containers.map((each) => ({ ...each, image: "kiosk:3" }));
   const spec = { ...set.spec, template: { ...template, spec: { ...template.spec, containers } } };
   await client.update(daemonSetResource, { ...set, spec });
   const versions = [{ hash: templateHash(set), current: false, boards: 1 }];
-  await soon("daemonsets/web").toMatchObject({ images: ["kiosk:3"], versions });
+  await soon("daemonsets/web").toMatchObject({ images: ["kiosk:3"], versions, updated: 0 });
   await soonAt("namespaces/default/pods/web-1").toMatchObject({ version: { hash: templateHash(set) } });
   expect(telemetry.overview(undefined).applications).toMatchObject([{ versions, offlineBoards: [] }]);
   expect(telemetry.listBoards(undefined)).toMatchObject([{ node: "b1", versions: [{ isBehind: true }] }]);

@@ -65,7 +65,7 @@ it("says what it cannot do, and gives a pod no path of the machine", { timeout: 
   const hostPath = { path: join(visitor.home, "made-by-a-pod"), type: "DirectoryOrCreate" };
   const spec = JSON.stringify({ spec: { template: { spec: { volumes: [{ name: "host", hostPath }] } } } });
   expect(await bramble(`patch daemonset sensor -p ${spec}`)).toMatchObject({ code: 0 });
-  await poll("rollout status daemonset/sensor").toContain("successfully rolled out");
+  await poll("rollout status app/sensor").toContain("successfully rolled out");
   expect(await visitor.listFiles()).toEqual(before);
 });
 
@@ -142,7 +142,7 @@ it("shows a fleet of kiosks in the middle of a rollout, also to a user who may o
   for (const [filter, board] of Object.entries({ pinned: "pi-6", hot: "pi-7", full: "pi-8", offline: "pi-9" }))
     await poll(`boards list --${filter} -o name`).toBe(`node/${board}\n`);
   await poll("logs app/kiosk --search ERROR").toMatch(/^pi-8 /);
-  const greetings = await bramble("exec app/kiosk --board pi-8 --board pi-9 -- printenv GREETING");
+  const greetings = await bramble("exec app/kiosk -c screen --board pi-8 --board pi-9 -- printenv GREETING");
   expect(greetings).toMatchObject({ code: 1, out: "pi-8 | Welcome\n" });
 
   const [, token] = /"token": "(.*)"/.exec((await bramble("access grant anna --role view")).out) ?? [];
@@ -150,5 +150,51 @@ it("shows a fleet of kiosks in the middle of a rollout, also to a user who may o
   const problems = page.getByRole("list", { name: "Needs attention" });
   for (const title of [/kiosk waits for approval/, /sensor was undone/, /^pi-7 /, /pi-8/])
     await problems.getByText(title).waitFor();
-  await poll("get app kiosk").toContain("kiosk:3 on 5");
+  await poll("get app kiosk").toMatch(
+    / 9\/10 +Running: on 9 of 10 boards; pi-9 is offline.*winter prices" on 5; revision 2 changed catalogue, screen/,
+  );
+  expect((await bramble("status")).out).toContain('default/kiosk runs revision 1 "Open the kiosks" on 5 (1 pinned');
+  expect((await bramble("boards list --behind")).out).toMatch(
+    /^pi-2 .* kiosk revision 1 "Open the kiosks" \(behind\)/m,
+  );
+});
+
+it("has one card, one pin and one history for an application, and keeps a rollback first until it is dismissed", {
+  timeout: 300_000,
+}, async () => {
+  const card = page.getByRole("region", { name: "Rollout" });
+  const isFirst = async () =>
+    (await page.locator("main section.card").first().getAttribute("aria-label")) === "Rollout";
+  await page.getByRole("button", { name: "Sign out" }).click();
+  await page.goto(demo.link);
+  await page.getByRole("link", { name: "sensor", exact: true }).first().click();
+  await card.getByText(/^Undone: revision 2 failed on pi-/).waitFor();
+  await card.getByText("it ran this version when last seen").waitFor();
+  expect(await isFirst()).toBe(true);
+  await card.getByRole("button", { name: "Dismiss" }).click();
+  await expect.poll(isFirst, { timeout: 90_000 }).toBe(false);
+
+  await button("Change the stages of sensor").click();
+  await page.getByLabel("Policy", { exact: true }).selectOption("No stages");
+  await page.locator("button[type=submit][aria-disabled=false]").click();
+  await poll("get project default.sensor -o yaml").toContain("bramble.io/rollout-policy: none");
+
+  await open("#/boards/pi-2");
+  await button("Pin kiosk").click();
+  await page.getByText('revision 1 "Open the kiosks" on pi-2').waitFor();
+  await page.locator("button[type=submit]").click();
+  await poll("boards list --pinned -o name").toBe("node/pi-2\nnode/pi-6\n");
+
+  await page.getByRole("link", { name: "kiosk", exact: true }).first().click();
+  await card.getByText("changed catalogue, screen").waitFor();
+  await button("Pause").click();
+  await button("Resume").click();
+  await button("Approve").click();
+  await poll("get app kiosk").toContain('winter prices" on 7;');
+  await page.getByText("Revisions", { exact: true }).click();
+  await page.getByRole("list", { name: "Revisions of kiosk" }).getByText("Show the winter prices").waitFor();
+  await button("Roll back").click();
+  await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
+  await poll("get project default.kiosk --no-headers").toMatch(/^default.kiosk +1 /);
+  expect(complaints).toEqual([]);
 });

@@ -31,14 +31,13 @@ describe("figures are spoken", () => {
 });
 
 describe("a rollout", () => {
-  const updated = { node: "pi-2", state: "updated" } as const;
   it.each<[string, Partial<WorkloadState>, number]>([
     ["complete", {}, 1],
     ["1 of 3 updated", { complete: false, updated: 1, available: 3 }, 1 / 3],
     ["2 of 3 available", { complete: false, updated: 3, available: 2 }, 2 / 3],
     [
       "1 of 2 updated, 1 offline, updated when back",
-      { complete: false, desired: 2, updated: 1, available: 1, boards: [updated, { node: "pi-3", state: "offline" }] },
+      { complete: false, desired: 2, updated: 1, available: 1, boards: [{ node: "pi-3", state: "offline" }] },
       1 / 2,
     ],
     ["0 of 3 updated, 1 failed", { complete: false, updated: 0, boards: [{ node: "pi-1", state: "failed" }] }, 0],
@@ -48,11 +47,10 @@ describe("a rollout", () => {
         complete: false,
         updated: 2,
         available: 3,
-        boards: [updated, { node: "pi-1", state: "updated", step: "pinned" }],
+        boards: [{ node: "pi-1", state: "updated", step: "pinned" }],
       },
       1 / 2,
     ],
-    ["0 of 3 updated", { complete: false, updated: 3, boards: [{ node: "pi-1", state: "outdated" }] }, 0],
     ["undone", { outcome: { result: "Undone", id: "a.3", seen: false } }, 0],
     ["0 of 0 available", { complete: false, desired: 0, updated: 0 }, 0],
   ])("has come so far: %s", (words, rest, share) => {

@@ -44,12 +44,7 @@ function rolloutProgress(workload: WorkloadState): Omit<Progress, "tone"> {
   const desired = Math.max(0, workload.desired - pinned.length);
   const offline = boards?.filter(({ state }) => state === "offline").length ?? 0;
   const failed = boards?.filter(({ state }) => state === "failed").length ?? 0;
-  const counted = Math.max(0, Math.min(updated, available) - pinned.filter(({ state }) => state === "updated").length);
-  // When a rollout begins, the workload's figures are still those of the last one.
-  const done = Math.min(
-    counted,
-    boards?.filter(({ step, state }) => state === "updated" && step !== "pinned").length ?? counted,
-  );
+  const done = Math.max(0, Math.min(updated, available) - pinned.filter(({ state }) => state === "updated").length);
   const share = complete ? 1 : desired === 0 ? 0 : Math.min(done / desired, 1);
   const words = [
     complete

@@ -8,7 +8,7 @@ import { formatBoardNames } from "#lib/board-names.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import type { Attention } from "#protocol/telemetry/news.ts";
 import { isFailingVerdict } from "#protocol/telemetry/verdict.ts";
-import type { Application } from "../verdicts/application.ts";
+import { type Application, hasFailedRevision } from "../verdicts/application.ts";
 import { podObstacle } from "../verdicts/pod-obstacle.ts";
 import type { Attentions } from "./attention-watch.ts";
 import { listOfflineBoards, type TroubleView } from "./plan.ts";
@@ -103,7 +103,9 @@ export function trackProblems(
       .map(([key]) => key),
   );
   for (const [key, entries] of Map.groupBy(attentions, ([id, entry]) => problemKey(id, entry, byKey))) {
-    const all = entries.map(([, entry]) => entry);
+    const all = entries
+      .toSorted(([one], [other]) => Number(other === key) - Number(one === key))
+      .map(([, entry]) => entry);
     const [first] = all;
     if (first === undefined || explained.has(key)) continue;
     const lost = listOfflineBoards(key, first);
@@ -172,13 +174,15 @@ function listBoardsOfPods(pods: readonly Pod[]): readonly string[] {
 
 /**
  * Returns the key that groups entries into one problem: their workload, or the Project of a global service. A failed version
- * and an approval stay apart.
+ * and an approval stay apart, but a Project's failed revision takes the entries of the pods that it has broken.
  */
 function problemKey(id: string, { namespace, application }: Attention, all: ReadonlyMap<string, Application>): string {
   if (application === undefined || /^(version|approval)\./.test(id)) return id;
   const key = applicationKey(namespace, application);
   const name = all.get(key)?.rollout.project;
-  return name === undefined ? key : applicationKey(namespace, { resource: "projects", name });
+  if (name === undefined) return key;
+  const whole = applicationKey(namespace, { resource: "projects", name });
+  return hasFailedRevision(all.get(whole)) ? `version.${namespace}.projects.${name}` : whole;
 }
 
 function applicationKey(

@@ -11,7 +11,7 @@ import type { Attention } from "#protocol/telemetry/news.ts";
 import { compareVerdicts, isFailingVerdict, verdictText } from "#protocol/telemetry/verdict.ts";
 import type { ClaimTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
 import { type BoardPresence, isOfflineIn } from "../topics/fleet-view.ts";
-import { type Application, formatApplication, isOwnApplication } from "../verdicts/application.ts";
+import { type Application, formatApplication, hasFailedRevision, isOwnApplication } from "../verdicts/application.ts";
 import { containerFailure } from "../verdicts/container-failure.ts";
 import type { DataState } from "../verdicts/pod-obstacle.ts";
 import { boardTroubles, type HeardMetrics } from "./board-troubles.ts";
@@ -99,6 +99,7 @@ export function planAttention(
     ...new Set([applicationOf(trouble) ?? [], listWithoutData(view, trouble)].flat()),
   ];
   const explained = new Set(found.troubles.values().flatMap((each) => (each.isPast ? [] : listAffected(each))));
+  for (const project of all.filter(hasFailedRevision)) explained.add(project);
   const own = view.applications.filter(isOwnApplication);
   const failing = own.filter((each) => isFailingVerdict(each.verdict) && !explained.has(projectOf(each) ?? each));
   for (const each of failing.filter((each) => !explained.has(each) && each.offline.length === 0))
@@ -174,7 +175,7 @@ function findPodProblems(view: TroubleView, sources: readonly TroubleSource[], f
 function findWorkloadProblems(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
   const findInRollout = (each: Application) =>
     found.add(`rollout.${workloadKey(each.namespace, each)}`, rolloutTrouble(each, isOfflineIn(view)));
-  for (const project of view.projects ?? []) findInRollout(project);
+  for (const project of view.projects ?? []) if (!hasFailedRevision(project)) findInRollout(project);
   for (const application of view.applications) {
     const { namespace, name, untilMs } = application;
     if (application.rollout.project === undefined) findInRollout(application);

@@ -39,7 +39,8 @@ export function daemonSetTelemetry(view: DaemonSetView, targets: TargetBoards = 
   return {
     uid: metadata.uid ?? "",
     desired: status.desiredNumberScheduled,
-    updated: status.updatedNumberScheduled ?? 0,
+    // When a rollout begins, the status still has the figure of the last one.
+    updated: Math.min(status.updatedNumberScheduled ?? 0, reachable.filter(({ state }) => state !== "outdated").length),
     ready: status.numberReady,
     available: status.numberAvailable ?? 0,
     complete:

@@ -47,6 +47,12 @@ export function isOwnApplication({ rollout }: Pick<Application, "rollout">): boo
   return rollout.owner === undefined;
 }
 
+/** Whether a Project's failed revision is still on boards. Its problem then explains those of the services. */
+export function hasFailedRevision(application: Application | undefined): boolean {
+  const result = application?.resource === "projects" && application.rollout.outcome?.result;
+  return result === "Stopped" || result === "Undoing";
+}
+
 /** The name in the titles of problems. */
 export function formatApplication(application: Application): string {
   return nameWorkload(

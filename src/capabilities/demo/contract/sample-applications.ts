@@ -6,7 +6,7 @@ import type { ApiRequest } from "#api/exchange.ts";
 import { autoRollbackAnnotation, policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
 import { canaryLabels, firstSite } from "./plan-boards.ts";
 
-const namespace = "default";
+export const namespace = "default";
 
 function buildWorkloadSpec(name: string, spec: object): object {
   const labels = { app: name };
@@ -22,9 +22,21 @@ function create(
   return { method: "POST", path: apiPath({ resource, namespace }), body: { metadata: { name, annotations }, spec } };
 }
 
-const undoesItself = { [autoRollbackAnnotation]: "true" };
+function createPolicy(name: string, stages: readonly object[]): ApiRequest {
+  const body = { metadata: { name }, spec: { stages, maxUnavailable: "25%" } };
+  return { method: "POST", path: apiPath({ resource: "rolloutpolicies" }), body };
+}
 
-const sensor = { containers: [{ name: "sensor", image: "example.org/sensor:1" }] };
+/** One apply of a Compose file. */
+export interface SampleRevision {
+  readonly description: string;
+  readonly compose: string;
+}
+
+/** A visitor should not have to wait for a stage as long as a real fleet does. */
+const waitSeconds = 5;
+
+const undoesItself = { [autoRollbackAnnotation]: "true" };
 
 const notes = {
   containers: [
@@ -39,12 +51,10 @@ const notes = {
 };
 
 export const sampleApplications: readonly ApiRequest[] = [
-  create(
-    "daemonsets",
-    "sensor",
-    { ...buildWorkloadSpec("sensor", sensor), updateStrategy: { rollingUpdate: { maxUnavailable: "25%" } } },
-    undoesItself,
-  ),
+  createPolicy("sensors", [
+    { name: "first", count: 1, waitSeconds },
+    { name: "rest", waitSeconds },
+  ]),
   create("persistentvolumeclaims", "notes-data", {
     accessModes: ["ReadWriteOnce"],
     resources: { requests: { storage: "1Gi" } },
@@ -58,29 +68,56 @@ export const sampleApplications: readonly ApiRequest[] = [
   create("services", "notes", { type: "LoadBalancer", selector: { app: "notes" }, ports: [{ port: 8080 }] }),
 ];
 
-function buildKioskSpec(tag: string): object {
-  const env = [{ name: "GREETING", value: "Welcome" }];
-  return buildWorkloadSpec("kiosk", { containers: [{ name: "kiosk", image: `example.org/kiosk:${tag}`, env }] });
+const globalService = (policy: string) => `x-on-every-board: &on-every-board
+  restart: always
+  deploy:
+    mode: global
+    labels:
+      ${policyAnnotation}: ${policy}
+`;
+
+export const sensorRevision: SampleRevision = {
+  description: "Read the temperature",
+  compose: `name: sensor
+
+${globalService("sensors")}
+services:
+  sensor:
+    <<: *on-every-board
+    image: example.org/sensor:1
+  uploader:
+    <<: *on-every-board
+    image: example.org/uploader:1
+`,
+};
+
+function writeKioskFile(screenTag: number, catalogueTag: number): string {
+  return `name: kiosk
+
+${globalService("kiosks")}
+services:
+  screen:
+    <<: *on-every-board
+    image: example.org/screen:${screenTag}
+    environment:
+      GREETING: Welcome
+  catalogue:
+    <<: *on-every-board
+    image: example.org/catalogue:${catalogueTag}
+  printer:
+    <<: *on-every-board
+    image: example.org/printer:1
+`;
 }
 
-const stages = [
-  { name: "canary", nodeSelector: { matchLabels: canaryLabels }, waitSeconds: 5 },
-  { name: firstSite, nodeSelector: { matchLabels: { [siteLabel]: firstSite } }, waitSeconds: 5 },
-  { name: "rest", approval: true, waitSeconds: 5 },
-];
-
-export const kioskPlace = { namespace, name: "kiosk" };
-export const kioskPath = apiPath({ resource: "daemonsets", ...kioskPlace });
-
 /** What a demo of many boards runs besides. */
-export const kioskRequests: readonly ApiRequest[] = [
-  {
-    method: "POST",
-    path: apiPath({ resource: "rolloutpolicies" }),
-    body: { metadata: { name: "kiosks" }, spec: { stages, maxUnavailable: "25%" } },
-  },
-  create("daemonsets", "kiosk", buildKioskSpec("2"), { [policyAnnotation]: "kiosks" }),
-];
-
-/** A merge patch. */
-export const kioskUpdate = { spec: buildKioskSpec("3") };
+export const kiosk = {
+  project: { namespace, name: `${namespace}.kiosk` },
+  policy: createPolicy("kiosks", [
+    { name: "canary", nodeSelector: { matchLabels: canaryLabels }, waitSeconds },
+    { name: firstSite, nodeSelector: { matchLabels: { [siteLabel]: firstSite } }, waitSeconds },
+    { name: "rest", approval: true, waitSeconds },
+  ]),
+  first: { description: "Open the kiosks", compose: writeKioskFile(1, 1) },
+  second: { description: "Show the winter prices", compose: writeKioskFile(2, 2) },
+};

@@ -13,7 +13,8 @@ import { messageOf, UsageError } from "#lib/errors.ts";
 import { silentLogger } from "#lib/logger.ts";
 import { pinoLogger } from "#platform/host/pino-logger.ts";
 import { planBoards, voterCount } from "../contract/plan-boards.ts";
-import { sampleApplications } from "../contract/sample-applications.ts";
+import { sampleApplications, sensorRevision } from "../contract/sample-applications.ts";
+import { applySample } from "./apply-sample.ts";
 import { makeDemoDirectory } from "./demo-directory.ts";
 import { DemoFleet } from "./demo-fleet.ts";
 import type { DemoMachinery, DemoVoter } from "./demo-machinery.ts";
@@ -53,9 +54,10 @@ export async function runDemo(
   const { port, kubeconfigPath } = await fleet.start();
   const client = await waitForBoards(fleet, boards.length, ending);
   if (client !== undefined) {
-    const send = createSender(client.transport);
-    for (const request of sampleApplications) await send(request);
-    if (hasKiosks) await stageKiosks(fleet, client, boards, ending);
+    const session = { request: createSender(client.transport), io };
+    for (const request of sampleApplications) await session.request(request);
+    await applySample(session, sensorRevision);
+    if (hasKiosks) await stageKiosks(fleet, session, boards, ending);
   }
   if (client !== undefined && !ending.aborted) {
     const links = await signInVisitor(client.transport, port, io.random);

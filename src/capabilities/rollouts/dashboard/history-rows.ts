@@ -33,10 +33,12 @@ export async function readHistoryRows(api: KubeApi, workload: WorkloadState): Pr
 }
 
 function buildRow(name: string, entry: LoggedEntry, patch: unknown): HistoryRow {
-  const { revision, time, fate, failure, log, author, changeCause = "", changes, builds } = entry;
+  const { revision, time, fate, failure, log, author, changeCause = "", changes, builds, services } = entry;
   // The fleet appends the failure to the change cause when it undoes a revision.
   const cause = changeCause.replace(/(^|; )undone, because .*/s, "");
   const digests = builds.map((build) => `, build ${build.replace(/.*@sha256:/, "").slice(0, 12)}`);
+  // Each service of a Project has a line of its own.
+  const lines = services === undefined ? [changes.join(", ")] : changes;
   const effect = `The pods of ${name} will be replaced, following its update strategy.`;
   return {
     revision,
@@ -45,7 +47,7 @@ function buildRow(name: string, entry: LoggedEntry, patch: unknown): HistoryRow 
     failure,
     log,
     tone: failure === undefined ? (tones[fate] ?? "quiet") : "bad",
-    lines: [cause, changes.join(", ").replaceAll(" -> ", " → ")].filter((line) => line !== ""),
+    lines: [cause, ...lines.map((line) => line.replaceAll(" -> ", " → "))].filter((line) => line !== ""),
     origin: `${author === undefined ? "" : ` by ${author}`}${digests.join("")}`,
     label: failure === undefined ? "Roll back" : "Try again",
     confirm:

@@ -2,6 +2,7 @@
 
 import { apiPath } from "#api/api-path.ts";
 import { restoreRevision } from "#api/requests/restore-revision.ts";
+import { Sections } from "#dashboard/extension.tsx";
 import type { KubeApi } from "#dashboard/link/kube-api.ts";
 import { ActionButton } from "#dashboard/parts/actions.tsx";
 import { Ago, Badge } from "#dashboard/parts/figures.tsx";
@@ -9,21 +10,22 @@ import { useAnswer } from "#dashboard/parts/use-answer.tsx";
 import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { session } from "#dashboard/store.ts";
 import { type HistoryRow, readHistoryRows } from "./history-rows.ts";
+import { nameSteered } from "./name-steered.ts";
 
 export function WorkloadHistory({ workload }: { readonly workload: WorkloadState }) {
-  const { uid, name, updated, complete, staging, verdict, images } = workload;
+  const { uid, revision, updated, complete, staging, verdict, images } = workload;
   const read = async (api: KubeApi) => ({ uid, rows: await readHistoryRows(api, workload) });
   // Reloads when a rollout begins, fails or ends.
   const { value, trouble } = useAnswer(
     read,
-    `${[uid, updated === 0, complete, staging?.phase, verdict.state, images]}`,
+    `${[uid, revision?.number, updated === 0, complete, staging?.phase, verdict.state, images]}`,
     60_000,
   );
   // The answer may still belong to a deleted workload of the same name.
   if (value?.uid !== uid) return <p class="quiet">{trouble ?? "Loading…"}</p>;
   if (value.rows.length === 0) return <p class="quiet">No revisions yet.</p>;
   return (
-    <ul class="events" aria-label={`Revisions of ${name}`}>
+    <ul class="events" aria-label={`Revisions of ${nameSteered(workload)}`}>
       {value.rows.map((row, index) => (
         <li key={row.revision} class="event">
           <Badge tone={row.tone}>{`Revision ${row.revision}: ${row.fate}`}</Badge>
@@ -47,6 +49,10 @@ export function WorkloadHistory({ workload }: { readonly workload: WorkloadState
 
 function RollBack({ workload, row }: { readonly workload: WorkloadState; readonly row: HistoryRow }) {
   const { namespace, resource, name } = workload;
+  if (resource === "projects") {
+    const choice = { project: workload, revision: row.revision, label: row.label, title: row.confirm.title };
+    return <Sections at="revisionActions" props={choice} />;
+  }
   return (
     <ActionButton
       label={row.label}

@@ -2,7 +2,9 @@
 
 import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
 import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { podResource } from "#api/kinds/pod.ts";
+import { isTerminating } from "#api/kinds/pod-state.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
@@ -21,11 +23,16 @@ import { listLeftBehind } from "../contract/left-behind.ts";
 import { listBoardCopies, readBrokenServices } from "../contract/projects/board-copies.ts";
 import { podProjectLabel } from "../contract/projects/membership.ts";
 import { type Project, projectResource } from "../contract/projects/project.ts";
-import { projectAsSet, readProjectRevision, sortRevisions } from "../contract/projects/revisions.ts";
+import {
+  listUnappliedServices,
+  projectAsSet,
+  readProjectRevision,
+  sortRevisions,
+} from "../contract/projects/revisions.ts";
 import { type RolloutStatus, rolloutStateResource, type StageStatus } from "../contract/rollout-state.ts";
 import { findRolloutState } from "./find-rollout-state.ts";
 import { describeProject, listMemberSteps, type ProjectView } from "./project-views.ts";
-import { findApprovalTrouble, findRolloutTrouble } from "./staging-trouble.ts";
+import { findApplyTrouble, findApprovalTrouble, findRolloutTrouble } from "./staging-trouble.ts";
 
 const labelledKey = ({ metadata }: ApiObject) =>
   `${metadata.namespace}/${metadata.labels?.[composeProjectLabel] ?? ""}`;
@@ -34,7 +41,8 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
   const states = follow(rolloutStateResource, listOwnerTopics);
   const projects = follow(projectResource, ({ metadata }) => listProjectTopics(namespacedName(metadata)));
   const revisionsOf = follow(controllerRevisionResource, listOwnerTopics).indexBy(indexByControllerUid);
-  const membersOf = follow(daemonSetResource).indexBy((set) => [labelledKey(set)]);
+  const workloads = { DaemonSet: follow(daemonSetResource), Deployment: follow(deploymentResource) };
+  const membersOf = workloads.DaemonSet.indexBy((set) => [labelledKey(set)]);
   const podsOf = follow(podResource, ({ metadata }) => {
     const name = metadata.labels?.[podProjectLabel];
     return name === undefined ? [] : listProjectTopics(namespacedName({ ...metadata, name }));
@@ -112,8 +120,16 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
     findInApplication(found, application) {
       if (application.rollout.project === undefined) findTroubles(found, application);
     },
-    findInFleet(found, { projects = [] }) {
-      for (const project of projects) findTroubles(found, project);
+    findInFleet(found, view) {
+      for (const project of view.projects ?? []) findTroubles(found, project);
+      for (const project of projects.values()) {
+        const { metadata, spec } = project;
+        if (isTerminating(project) || !spec.services.some(({ kind }) => kind === "DaemonSet")) continue;
+        const unapplied = listUnappliedServices(project, (kind, name) =>
+          workloads[kind].get(`${metadata.namespace}/${name}`),
+        );
+        if (unapplied.length > 0) found.addFrom(...findApplyTrouble(project, unapplied));
+      }
     },
   };
 };

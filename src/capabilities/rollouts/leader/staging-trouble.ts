@@ -1,9 +1,14 @@
-/** Reports failed versions, and staged rollouts that need a user's action. Pure. */
+/** Reports failed versions, unfinished applies, and staged rollouts that need a user's action. Pure. */
 
 import { isPodReady } from "#api/kinds/pod-state.ts";
+import { parseTime } from "#api/meta/time.ts";
+import { nameApplication } from "#api/rules/applications/application-name.ts";
+import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import type { Trouble } from "#telemetry/attention/trouble.ts";
 import { type Application, formatApplication, formatCommandTarget } from "#telemetry/verdicts/application.ts";
 import { blamesRestoredVersion, describeFailure, findMainFailure } from "../contract/failure-text.ts";
+import type { Project } from "../contract/projects/project.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 
 export function findRolloutTrouble(application: Application, staging: RolloutStatus): Trouble | undefined {
@@ -68,6 +73,33 @@ export function findApprovalTrouble(application: Application, approval: string):
     isPast: true,
   };
   return [`approval.${namespace}.${resource}.${name}.${stage}`, trouble];
+}
+
+/** A large apply over a slow link takes a while. */
+const applyMsMax = 60_000;
+
+/** Reports the `unapplied` services of a Project, because its boards get no further revision until they are applied. */
+export function findApplyTrouble(
+  { metadata }: Project,
+  unapplied: readonly string[],
+): readonly [id: string, trouble: Trouble, fromMs: number] {
+  const { namespace = "", name, managedFields = [], creationTimestamp } = metadata;
+  const times = managedFields.flatMap(({ operation, time }) => (operation === "Apply" && time) || []);
+  const since = times.sort().at(-1) ?? creationTimestamp;
+  const shown = nameApplication({ namespace, name: projectNameFromKey(name) });
+  const trouble: Trouble = {
+    severity: "warning",
+    title: `The last apply of ${shown} has not reached ${toOneLine(unapplied.join(", "), 200)}`,
+    advice:
+      "It was interrupted, or a service was deleted since. The boards keep their revision, and get no change until you apply the project again.",
+    namespace,
+    kind: "Project",
+    name,
+    workload: { resource: "projects", name },
+    isPast: true,
+    since,
+  };
+  return [`apply.${namespace}.${name}`, trouble, (parseTime(since ?? "") ?? 0) + applyMsMax];
 }
 
 function toSentence(text: string): string {

@@ -24,6 +24,8 @@ export function openProject({ request, options }: ProjectInputs): ProjectSource 
 export interface KeptApplyOptions extends Pick<ApplyOptions, "isForced"> {
   /** Whether an administrator has written the kept files. */
   readonly isTrusted: boolean;
+  /** Describes the revision. */
+  readonly description?: string | undefined;
   /** Called before the first write, with the warnings of `findBorrowedRights`. Throws unless the person agrees. */
   consent(warnings: readonly string[]): Promise<void>;
 }
@@ -32,10 +34,10 @@ export interface KeptApplyOptions extends Pick<ApplyOptions, "isForced"> {
 export async function applyProject(
   session: RequestSession,
   inputs: ProjectInputs,
-  { isForced = false, isTrusted, consent }: KeptApplyOptions,
+  { isForced = false, isTrusted, description, consent }: KeptApplyOptions,
 ): Promise<void> {
   const quiet = withoutServerWarnings(session);
-  const plan = await planProject(quiet, openProject(inputs), { isTrusted });
+  const plan = await planProject(quiet, openProject(inputs), { isTrusted, description });
   const { namespace } = plan.converted;
   const objects = plan.converted.objects.map(({ object }) => object);
   const { warnings, isWithinNamespace } = isTrusted

@@ -15,8 +15,9 @@ import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { formatCount } from "#dashboard/state/format-values.ts";
 import { boardsByName } from "#dashboard/store.ts";
 import { FieldError } from "#lib/errors.ts";
-import { policyAnnotation } from "../../contract/annotations.ts";
+import { noPolicyName, policyAnnotation } from "../../contract/annotations.ts";
 import { gradualPolicyName, resolvePolicy } from "../../contract/gradual-policy.ts";
+import { isProject } from "../../contract/history/read-history.ts";
 import { nameSteered } from "../name-steered.ts";
 import type { Staging } from "./read-staging.ts";
 import { describeStages, emptyStageRow, readSelector, type StageRow, toStage, toStageRow } from "./stage-rows.ts";
@@ -88,7 +89,10 @@ function StagesForm({ workload, settings, draft, onChanged }: StageSettingsProps
   const names = new Set([gradualPolicyName, ...storedNames, settings.policyName ?? gradualPolicyName]);
   const options = [
     { value: noPolicy, words: "No stages" },
-    ...Array.from(names, (value) => ({ value, words: value })),
+    ...Array.from(names, (value) => ({
+      value,
+      words: value === gradualPolicyName && isProject(settings.workload) ? `${value} (the default)` : value,
+    })),
     ...(mayWritePolicies ? [{ value: newPolicy, words: "New stages…" }] : []),
   ];
   return (
@@ -172,11 +176,15 @@ function planStages(workload: PlainObject, draft: StagesDraft, isEditable: boole
   const { choice } = draft;
   const name = choice === newPolicy ? draft.newName.trim() : choice;
   if (name === "") throw new FieldError("newName", "Name the policy, such as careful.");
+  if (choice === newPolicy && name === noPolicyName)
+    throw new FieldError("newName", "This name stands for no stages. Enter another.");
   if (choice === newPolicy && name === gradualPolicyName)
     throw new FieldError("newName", "This name would replace the built-in policy of all applications. Enter another.");
   const annotation = planWorkloadChange(workload, (current) => {
     const { [policyAnnotation]: _, ...others } = current.metadata.annotations ?? {};
-    const annotations = choice === noPolicy ? others : { ...others, [policyAnnotation]: name };
+    // Without the annotation, the next apply would give a Project the default again.
+    const value = choice !== noPolicy ? name : isProject(workload) ? noPolicyName : undefined;
+    const annotations = value === undefined ? others : { ...others, [policyAnnotation]: value };
     return { ...current, metadata: { ...current.metadata, annotations } };
   });
   if (!isEditable) return [annotation];

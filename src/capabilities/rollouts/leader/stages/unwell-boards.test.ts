@@ -503,7 +503,7 @@ describe("a version that needs a camera, which b1 lacks,", () => {
   it("stays on the other boards when the next version comes during its last wait", async () => {
     await startWith(oneFirst.stages, 100);
     await fleet.runs(["v1", "v2", "v2", "v2"]);
-    await fleet.says("waits until its pods have been Ready for 100s");
+    await fleet.says("is still undone if it fails in its first 100s");
     await setImage("crashes");
     await fleet.is("Undone");
     await fleet.runs(["v1", "v2", "v2", "v2"]);

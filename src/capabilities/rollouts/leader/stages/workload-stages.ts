@@ -58,6 +58,8 @@ interface WorkloadStage extends Stage {
   readonly pinned: readonly string[];
   /** How long the stage waits for a member that has gone away with the version. */
   readonly lostMs: number;
+  /** Whether it is watched beyond its own wait, because it is the last chance for an automatic rollback. */
+  readonly isLastWatch: boolean;
 }
 
 /** Evaluates the stages in order. `failed` names the members on which the version has failed. */
@@ -158,6 +160,7 @@ function divideIntoStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>
       },
       members: states,
       waitMs,
+      isLastWatch: isLast && waitMs > (rule.waitSeconds ?? 0) * 1000,
       lostMs: mayGetStandIn ? standInMs : terms.deadlineSeconds * 1000,
       // A stand-in does not make room for a failure.
       maxFailures: isOfOneBoard ? 0 : maxFailures,
@@ -240,7 +243,11 @@ const waits = {
 type WaitFacts = Pick<RolloutSnapshot, "terms" | "members" | "times" | "endlessWait" | "closedFor">;
 
 /** Describes why a stage that has begun does not pass yet. The obstacle may name members or boards. */
-function describeStageWait({ entry, waitMs, lostMs }: WorkloadStage, obstacle: Obstacle, facts: WaitFacts): Wait {
+function describeStageWait(
+  { entry, waitMs, lostMs, isLastWatch }: WorkloadStage,
+  obstacle: Obstacle,
+  facts: WaitFacts,
+): Wait {
   const { terms, times, endlessWait, closedFor } = facts;
   const subject = terms.stages === oneStage ? "the workload" : `the stage ${entry.name}`;
   const names = new Set(obstacle.members);
@@ -262,6 +269,10 @@ function describeStageWait({ entry, waitMs, lostMs }: WorkloadStage, obstacle: O
       return { message: `${subject} waits up to ${limit} for boards that went offline with this version: ${boards}` };
     }
     case "watched":
+      if (isLastWatch)
+        return {
+          message: `the new version runs, and is still undone if it fails in its first ${shortDuration(waitMs)}`,
+        };
       return {
         message: `${subject} waits until its pods have been Ready for ${waitMs > 0 ? shortDuration(waitMs) : "a moment"}`,
       };
