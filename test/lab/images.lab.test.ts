@@ -125,7 +125,7 @@ describe("without a registry", () => {
     await kubectl("rollout status daemonset/shop --timeout=90s");
     expect(await versionsOf("shop")).toEqual(["first", "first", "first"]);
     await kubectl("rollout restart daemonset/shop");
-    await kubectl("rollout status daemonset/shop --timeout=90s");
+    await kubectl("rollout status daemonset/shop --timeout=160s");
     expect(await versionsOf("shop")).toEqual(["second", "second", "second"]);
     expect(await lab.docker("b3", "images", "--format", "{{.Repository}}")).not.toMatch(/unfinished|<none>/);
   });
@@ -230,7 +230,7 @@ describe("from a registry", () => {
     expect(await versionsOf("tool")).toEqual(["first", "first", "first"]);
     const bytes = await bytesDuring(async () => {
       await kubectl("rollout restart daemonset/tool");
-      await kubectl("rollout status daemonset/tool --timeout=90s");
+      await kubectl("rollout status daemonset/tool --timeout=160s");
     });
     expect(await versionsOf("tool")).toEqual(["second", "second", "second"]);
     expect(bytes).toBeLessThan(100_000);

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { type Step, showsExpected } from "./transcript.ts";
 import { pauseAfterCheck } from "./wait-until.ts";
 
-const commandMsMax = 120_000;
+const commandMsMax = 180_000;
 const eventuallyMs = 90_000;
 const pauseMsMin = 300;
 

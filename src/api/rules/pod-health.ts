@@ -12,8 +12,6 @@ import { findSteadyMs, type RestartFailure, restartFailure, restartsMin } from "
 const startMsMax = 600_000;
 /** A condition that has changed within this time after the pod's start is still that of the board's first report. */
 const firstReportMs = 2_000;
-/** How long a container without a probe must run before that means anything. */
-const firstRunMs = 5_000;
 
 /** The waiting reasons of a container that indicate a lasting failure. */
 export const failureReasons: ReadonlySet<string> = new Set([
@@ -79,17 +77,18 @@ export function hasNeverWorked(pod: Pod): boolean {
 }
 
 /**
- * Time until a Ready pod has shown that it does not crash at once. Without a probe, a container is ready as soon as it
- * starts. One that has crashed before must run steadily.
+ * Time until a Ready pod has shown that it does not crash. Without a probe, a container is ready as soon as it starts, so
+ * it must run for `runMs`. One that has crashed before must do that in any case, and run steadily.
  */
-export function settledInMs(pod: Pod, nowMs: number): number {
+export function settledInMs(pod: Pod, runMs: number, nowMs: number): number {
   const waitsMs = (pod.status.containerStatuses ?? []).map((container) => {
-    if (container.restartCount > boardRestartsOf(pod)) return (findSteadyMs(container, nowMs) ?? nowMs) - nowMs;
     const { readinessProbe, startupProbe } = pod.spec.containers.find(({ name }) => name === container.name) ?? {};
-    const startedMs = parseTime(container.state.running?.startedAt ?? "");
-    if (readinessProbe !== undefined || startupProbe !== undefined || startedMs === undefined) return 0;
+    const startedMs = parseTime(container.state.running?.startedAt ?? "") ?? Number.NEGATIVE_INFINITY;
     // The board's clock may be ahead or behind.
-    return Math.abs(nowMs - startedMs) < firstRunMs ? startedMs + firstRunMs - nowMs : 0;
+    const leftMs = Math.abs(nowMs - startedMs) < runMs ? startedMs + runMs - nowMs : 0;
+    if (container.restartCount > boardRestartsOf(pod))
+      return Math.max(leftMs, (findSteadyMs(container, nowMs) ?? nowMs) - nowMs);
+    return readinessProbe === undefined && startupProbe === undefined ? leftMs : 0;
   });
   return Math.max(0, ...waitsMs);
 }

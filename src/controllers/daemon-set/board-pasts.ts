@@ -169,7 +169,7 @@ export function boardBrokenInMs({ node }: BoardView, pod: Pod, nowMs: number): n
   return Math.max(waitMs, reportMs - sinceReturnMs);
 }
 
-function readWorkedWith({ metadata }: Pod): string | undefined {
+export function readWorkedWith({ metadata }: Pod): string | undefined {
   return metadata.annotations?.[workedWithAnnotation];
 }
 

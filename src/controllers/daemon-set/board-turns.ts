@@ -15,6 +15,7 @@ import { type Watch, watch } from "#client/define-controller.ts";
 import { EventRecorder } from "#client/event-recorder.ts";
 import type { Informer } from "#client/informer.ts";
 import { objectKey } from "#client/object-cache.ts";
+import { formatBoardNames } from "#lib/board-names.ts";
 import { epochMs } from "#lib/dates.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { AwayBoards } from "../away-boards.ts";
@@ -115,6 +116,12 @@ export class BoardTurns {
       new Set(set.status.boards?.refused?.map(({ name }) => name)),
     );
     const wait = reportSuccessorWait(owner, refusals, this.events, refusals.size < plan.status.desiredNumberScheduled);
+    const watching = `The update goes on when the new version has run for a minute without a crash on ${formatBoardNames(plan.watched)}`;
+    this.events.report(
+      owner,
+      { type: "Normal", reason: "WatchingFirstPod" },
+      plan.watched.length > 0 ? watching : undefined,
+    );
     const counted = withSuccessorWait(plan.status, wait, formatTime(snapshot.nowMs));
     return {
       ...plan,

@@ -69,6 +69,8 @@ export interface DaemonSetRules {
   passesTurn(board: BoardView): boolean;
   /** Whether a staged rollout has begun with this version, and has not found it good. */
   isUnderTest(version: string): boolean;
+  /** Whether stages test this version, or a rollout has found it good. Its first pod then need not be watched. */
+  readonly isVouchedFor?: ((version: string) => boolean) | undefined;
   /** Whether a pod that has ended must stay for now. */
   keepsFinished(board: BoardView, pod: Pod, wasBroken: boolean): boolean;
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
 import type { Node } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
-import { hashLabel, templateHash } from "#api/rules/daemon-set/template-hash.ts";
+import { hashLabel, templateHash, workedWithAnnotation } from "#api/rules/daemon-set/template-hash.ts";
 import { makeDaemonSet, makeNode, makePod, readyConditions } from "#test/support/client/objects.ts";
 import { type DaemonSetPlan, planDaemonSet } from "./plan.ts";
 import { podForBoard } from "./pod-for-board.ts";
@@ -435,4 +435,45 @@ describe("a rollout", () => {
       status: { ...pod.status, phase: "Running", conditions: readyConditions.map((condition) => ({ ...condition })) },
     };
   }
+});
+
+describe("the first pod of a version", () => {
+  const set = makeDaemonSet("hello");
+
+  /** Returns the pods that the update ends next, when the new container on b1 has run for so long. */
+  function planAfter(runMs: number, { restartCount = 0, container = {}, annotations = {} } = {}) {
+    const first = podOn(set, "b1", "new", "ready");
+    const containers = first.spec.containers.map((each) => ({ ...each, ...container }));
+    const state = { running: { startedAt: new Date(nowMs - runMs).toISOString() } };
+    const containerStatuses = containers.map(({ name }) => ({
+      name,
+      image: "",
+      imageID: "",
+      ready: true,
+      restartCount,
+      state,
+      lastState: {},
+    }));
+    const others = ["b2", "b3"].map((board) => podOn(set, board, "old", "ready"));
+    return plan(set, boards(3), [
+      { ...first, spec: { ...first.spec, containers }, status: { ...first.status, containerStatuses } },
+      ...others.map((pod) => ({ ...pod, metadata: { ...pod.metadata, annotations } })),
+    ]);
+  }
+
+  it("holds the update for a minute, so that a crash after 25 s reaches no other board", () => {
+    expect(planAfter(24_000)).toMatchObject({ remove: [], watched: ["b1"], recheckMs: 36_000 });
+    expect(names(planAfter(60_000).remove)).toEqual(["old-b2"]);
+  });
+
+  it("need not wait with a probe, unless it has crashed", () => {
+    const container = { readinessProbe: { exec: { command: ["check"] } } };
+    expect(names(planAfter(1_000, { container }).remove)).toEqual(["old-b2"]);
+    expect(planAfter(50_000, { container, restartCount: 1 }).remove).toEqual([]);
+  });
+
+  it("does not hold up the return to a version that has worked", () => {
+    const annotations = { [workedWithAnnotation]: templateHash(set) };
+    expect(names(planAfter(5_000, { annotations }).remove)).toEqual(["old-b2"]);
+  });
 });

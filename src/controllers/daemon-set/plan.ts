@@ -45,6 +45,8 @@ export interface DaemonSetPlan {
   readonly pasts: Pasts;
   /** Boards whose update begins with this plan. */
   readonly turns: readonly BoardView[];
+  /** The boards whose first pods of a version hold the update. */
+  readonly watched: readonly string[];
   /** Boards that have lost their working pod, and have no pod yet, or one that fails. */
   readonly unstarted: readonly BoardView[];
   /** Boards that need a pod. */
@@ -123,7 +125,14 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
   }
   const mayReplace = (board: BoardView) => gate?.mayReplace(board) ?? true;
   const isChanging = ({ name }: BoardView) => judged.pasts.get(name)?.type === "changing";
-  const rules = { brokenBefore, isChanging, passesTurn, mayReplace, maxUnavailable: gate?.maxUnavailable };
+  const rules = {
+    brokenBefore,
+    isChanging,
+    passesTurn,
+    mayReplace,
+    maxUnavailable: gate?.maxUnavailable,
+    isVouchedFor: gate?.isVouchedFor,
+  };
   const rollout = planRollout(set, withoutHeldPins(boards, waiting, judged.pasts, nowMs), rules, nowMs);
   const pasts = withTurnsBegun(judged.pasts, rollout.turns, nowMs);
   remove.push(...rollout.replace);
@@ -134,6 +143,7 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
     boards,
     pasts,
     turns: rollout.turns,
+    watched: rollout.watched,
     unstarted: listUnstarted(boards, judged.pasts, nowMs),
     create,
     remove: Array.from(new Set(remove)).filter((pod) => !isTerminating(pod)),

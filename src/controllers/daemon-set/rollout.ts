@@ -13,13 +13,17 @@ import { isZeroAmount } from "#api/validation/share.ts";
 import { rolloutTimeoutMs } from "../boards-reached.ts";
 import { shortestWaitMs } from "../earliest.ts";
 import { chooseUnready, countTurns, listFailedAway, type Place } from "../unready-pods.ts";
-import { steadyInMs } from "./board-pasts.ts";
+import { readWorkedWith, steadyInMs } from "./board-pasts.ts";
 import type { BoardView, DaemonSetRules } from "./board-view.ts";
 
 /** How long the pod of a broken board must be Ready until it is taken for a working one, which needs a turn. */
 const repairedMs = 10_000;
+/** How long the first pod of an untried version must run before the update goes on, unless a probe proves it. */
+const watchMs = 60_000;
+/** The same for a version that has worked before, that a person has pinned, or that stages test. */
+const glanceMs = 5_000;
 
-export interface TurnRules extends Pick<DaemonSetRules, "maxUnavailable"> {
+export interface TurnRules extends Pick<DaemonSetRules, "maxUnavailable" | "isVouchedFor"> {
   /** The names of the boards that did not work before the update. */
   readonly brokenBefore: ReadonlySet<string>;
   /** Whether the board has lost a working pod, and its new one has not worked yet. */
@@ -41,6 +45,8 @@ export interface Rollout {
   readonly awaited: readonly BoardView[];
   /** Offline boards on which the new version was failing. */
   readonly failedAway: readonly BoardView[];
+  /** The boards whose first pods of an untried version hold the update until they have run for a while. */
+  readonly watched: readonly string[];
   /** How long the rollout waits for each offline board, counted from when the board went offline. */
   readonly timeoutMs: number;
   /** Time until the rollout stops waiting for an offline board, or for a pod that is starting. */
@@ -58,7 +64,16 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
     board.away && rules.isChanging(board) && board.live.every(({ spec }) => spec.nodeName === undefined);
   const vanished = wanted.filter((board) => (board.vanishedDuringUpdate && !wasBroken(board)) || isBetweenPods(board));
   const timeoutMs = rolloutTimeoutMs(vanished.length);
-  const nothing = { turns: [], replace: [], surge: [], awaited: [], failedAway: [], timeoutMs, recheckMs: undefined };
+  const nothing = {
+    turns: [],
+    replace: [],
+    surge: [],
+    awaited: [],
+    failedAway: [],
+    watched: [],
+    timeoutMs,
+    recheckMs: undefined,
+  };
   if (set.spec.updateStrategy.type !== "RollingUpdate") return nothing;
 
   const reachable = wanted.filter((board) => !board.away);
@@ -82,7 +97,10 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
     : [...working].sort((one, other) => Number(one.available) - Number(other.available));
   const counted = able.filter((board) => !wasBroken(board));
   const arriving = new Set(Array.from(outdated, ({ target }) => target.hash));
-  const unsettledMs = listUnsettledMs(counted, arriving, nowMs);
+  const workedWith = new Set(outdated.values().flatMap(({ live }) => live.map(readWorkedWith)));
+  const isUntried = ({ target: { hash, isPinned } }: BoardView) =>
+    !isPinned && !workedWith.has(hash) && !rules.isVouchedFor?.(hash);
+  const unsettled = listUnsettled(counted, arriving, isUntried, nowMs);
   const hasUnpinnedInQueue = queue.some(({ target }) => !target.isPinned);
   // A board that an update has taken down holds its turn, also against the returns from an abandoned version.
   const holdsTurn = (board: BoardView) => board.target.isCurrent && rules.isChanging(board) && hasUnpinnedInQueue;
@@ -97,7 +115,7 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
     : counted.filter(
         (board) => !working.has(board) && (isUnavailable(board, arriving) || isStarting(board) || holdsTurn(board)),
       ).length + stillStarting.length;
-  const budget = Math.max(0, limit - busy - unsettledMs.length - new Set([...awaited, ...failedAway]).size);
+  const budget = Math.max(0, limit - busy - unsettled.length - new Set([...awaited, ...failedAway]).size);
   // A board that worked until its power cut also waits for those that are on their way to another version.
   const underway = reachable.filter(
     (board) => isStarting(board) || (rules.isChanging(board) && board.live.length === 0),
@@ -115,12 +133,13 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], rules:
   const waitsMs = [
     ...awaited.map((board) => timeoutMs - board.awayMs),
     ...ready.map(undecidedMs).filter((ms) => ms > 0),
-    ...unsettledMs,
+    ...unsettled.map(({ waitMs }) => waitMs),
     ...[...stillStarting, ...held.map(({ board }) => board)].flatMap(({ live }) =>
       live.flatMap((pod) => brokenInMs(pod, nowMs) || []),
     ),
   ];
-  return { ...nothing, ...begun, awaited, failedAway, recheckMs: shortestWaitMs([recheckMs, ...waitsMs]) };
+  const watched = unsettled.flatMap(({ board }) => (isUntried(board) ? board.name : []));
+  return { ...nothing, ...begun, awaited, failedAway, watched, recheckMs: shortestWaitMs([recheckMs, ...waitsMs]) };
 }
 
 /** Time until it is known whether the Ready pod of a broken board works, or is only between two crashes. */
@@ -129,12 +148,19 @@ function repairedInMs({ live }: BoardView, nowMs: number): number {
 }
 
 /** The first pods of a version keep their turns until one of them has settled. Returns the time left for each. */
-function listUnsettledMs(boards: readonly BoardView[], arriving: ReadonlySet<string>, nowMs: number): number[] {
+function listUnsettled(
+  boards: readonly BoardView[],
+  arriving: ReadonlySet<string>,
+  isUntried: (board: BoardView) => boolean,
+  nowMs: number,
+): { readonly board: BoardView; readonly waitMs: number }[] {
   return Array.from(arriving).flatMap((hash) => {
-    const waitsMs = boards.flatMap(({ target, updated, updatedAvailableInMs }) =>
-      target.hash === hash && updated !== undefined && updatedAvailableInMs === 0 ? settledInMs(updated, nowMs) : [],
+    const first = boards.flatMap((board) =>
+      board.target.hash === hash && board.updated !== undefined && board.updatedAvailableInMs === 0
+        ? { board, waitMs: settledInMs(board.updated, isUntried(board) ? watchMs : glanceMs, nowMs) }
+        : [],
     );
-    return waitsMs.includes(0) ? [] : waitsMs;
+    return first.some(({ waitMs }) => waitMs === 0) ? [] : first;
   });
 }
 

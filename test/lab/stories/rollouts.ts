@@ -15,6 +15,9 @@ import { eventually } from "../wait-until.ts";
 
 const script = "echo reading bus $BUS; test $BUS = 1 || exit 3; exec sleep 86400";
 
+/** An update would watch its first pod for a minute without a probe. */
+const probed = { readinessProbe: { exec: { command: ["true"] }, periodSeconds: 2 } };
+
 export async function rolloutsStory(lab: Lab): Promise<void> {
   await Promise.all([undoBadVersion(lab), passBrokenBoard(lab), passBusyBoard(lab), passPinnedBoard(lab)]);
 }
@@ -23,7 +26,7 @@ async function passPinnedBoard(lab: Lab): Promise<void> {
   const user = await addLabUser(lab, "rollouts-pins");
   await user.kubectl("create configmap menu --from-literal=SOUP=leek");
   await user.create(
-    sampleWorkload("DaemonSet", "sign", { container: { envFrom: [{ configMapRef: { name: "menu" } }] } }),
+    sampleWorkload("DaemonSet", "sign", { container: { ...probed, envFrom: [{ configMapRef: { name: "menu" } }] } }),
   );
   const findPinned = async () => (await user.readyPods(3)).find(({ spec }) => spec.nodeName === "b3")?.metadata.name;
   const pinned = await findPinned();
@@ -58,12 +61,13 @@ async function applyProject(user: LabUser, services: Readonly<Record<string, obj
 async function passBusyBoard(lab: Lab): Promise<void> {
   const user = await addLabUser(lab, "rollouts-busy");
   const till = { labels: { "bramble.io/rollout-policy": "none", "bramble.io/may-stop-command": "test ! -e /sale" } };
-  await applyProject(user, { till, db: {} }, "--wait");
+  const db = { healthcheck: { test: ["CMD", "true"], interval: "2s" } };
+  await applyProject(user, { till, db }, "--wait");
   const listBusy = async () =>
     (await user.readyPods(6)).filter(({ spec }) => spec.nodeName === "b1").map(({ metadata }) => metadata.name);
   const [dbPod, tillPod] = (await listBusy()).sort();
   await user.kubectl(`exec ${tillPod} -- sh -c :>/sale`);
-  await applyProject(user, { till, db: { environment: { BUS: "1", CACHE: "on" } } });
+  await applyProject(user, { till, db: { ...db, environment: { BUS: "1", CACHE: "on" } } });
   const status = await user.bramble("rollout status app/rollouts-busy");
   expect(status).toMatch(/^Revision 2 .*: changed db\n.*b1.*till.*says "not now".*left behind \(busy: b1\)/s);
   expect(await listBusy()).toContain(dbPod);
@@ -79,7 +83,7 @@ async function passBrokenBoard(lab: Lab): Promise<void> {
   await user.create(
     sampleWorkload("DaemonSet", "meter", {
       annotations: { "bramble.io/auto-rollback": "true" },
-      container: { command: ["sh", "-c", "test $BOARD != b1 || exit 3; exec sleep 86400"], env },
+      container: { ...probed, command: ["sh", "-c", "test $BOARD != b1 || exit 3; exec sleep 86400"], env },
     }),
   );
   await eventually(async () =>

@@ -71,6 +71,7 @@ export function daemonSetRules(
     mayReplace: (board) => mayReplaceOldPods(board, limits, keepsImages),
     passesTurn: (board) => findFetchError(board) !== undefined || limits?.isPassedOver(board.name) === true,
     isUnderTest: (version) => limits?.isUnderTest(version) === true,
+    isVouchedFor: (version) => limits !== undefined && (limits.hasStages || !limits.isUnderTest(version)),
     keepsFinished: ({ name, target }, pod, wasBroken) =>
       !target.isPinned && isVerdictOfBoard(pod, wasBroken) && limits?.awaitsVerdict(name, versionOfPod(pod)) === true,
   };

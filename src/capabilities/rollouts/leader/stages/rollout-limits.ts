@@ -4,6 +4,7 @@ import type { RolloutHours } from "../../contract/hours.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { ClosedFor } from "../../contract/stages/switch-hours.ts";
 import type { RolloutSettings } from "../../contract/stages/terms.ts";
+import { oneStage } from "../../contract/stages/terms.ts";
 import type { Trial } from "../../contract/trial.ts";
 import { fallbackVersionOf } from "./plan.ts";
 
@@ -31,6 +32,8 @@ export interface RolloutLimits {
   isPassedOver(member: string): boolean;
   /** Whether a rollout has begun with this version, and has not found it good. */
   isUnderTest(version: string): boolean;
+  /** Whether the policy has stages of its own. */
+  readonly hasStages: boolean;
   /** Whether working pods must not be replaced. */
   readonly isHalted: boolean;
   /** Whether a person has paused the rollout. Only that also halts the boards that move to a pin. */
@@ -67,6 +70,7 @@ export function buildRolloutLimits(status: RolloutStatus, terms: RolloutSettings
     maxUnavailable: terms.maxUnavailable,
     isProgressing: phase === "Progressing" || (phase === "Stopped" && !isOpen && terms.goesBack),
     admitted: isOpen ? Number.POSITIVE_INFINITY : admitted.size,
+    hasStages: terms.stages !== oneStage,
     isHalted,
     isPassedOver: (member) => passedOver.has(member),
     isUnderTest: (of) => good !== undefined && isUnproved(of),
