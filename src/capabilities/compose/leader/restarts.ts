@@ -1,13 +1,14 @@
 /** Passes a service's order to restart on to its pods in turns, as an update would go. */
 
+import { projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
 import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodActive, isPodReady } from "#api/kinds/pod-state.ts";
 import { resolvePercent } from "#api/meta/int-or-string.ts";
 import { containerOrderAnnotation, hasStopOrder } from "#api/rules/container-order.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
-import { evenIfBusyAnnotation, hasStopQuestion } from "#capabilities/rollouts/contract/busy/annotations.ts";
-import { stopRequest } from "#capabilities/rollouts/contract/busy/stop-request.ts";
+import { evenIfBusyAnnotation } from "#capabilities/rollouts/contract/busy/annotations.ts";
+import { createSayChecks, stopRequest } from "#capabilities/rollouts/contract/busy/stop-request.ts";
 import { type Controller, done, type Outcome } from "#client/controller.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { defineController, watch } from "#client/define-controller.ts";
@@ -34,6 +35,7 @@ export function restartsInTurn(workload: Workload, pod: Pod): boolean {
 
 export function restartsController(context: ControllerContext, services: ComposeServices): Controller {
   const pods = context.informers.for(podResource);
+  const { hasQuestion, isOverridden } = createSayChecks(pods.cache, context.informers.for(projectResource).cache);
   const nodes = context.informers.for(nodeResource);
   const writer = new PodWriter(context, new EventRecorder(context, "compose-restarts"));
   /**
@@ -69,9 +71,9 @@ export function restartsController(context: ControllerContext, services: Compose
       turns: countTurns(workload, own.length) - restarting.length,
       isLeftOut: (pod) => isAway(pod) || pins.has(pod.spec.nodeName ?? ""),
       hasSay: (pod) =>
-        hasStopQuestion(pod) &&
+        hasQuestion(pod) &&
         pod.spec.nodeName !== undefined &&
-        pod.metadata.annotations?.[evenIfBusyAnnotation] !== `${workload.metadata.generation}`,
+        !isOverridden(pod, workload),
     });
     const ordered = own.filter((pod) => steps.get(pod) === "order");
     if (waiting.length > 0) underway.set(key, [...restarting, ...ordered.filter(isPodReady)]);

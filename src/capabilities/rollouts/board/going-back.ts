@@ -23,11 +23,8 @@ import { addStandInPod, owningDaemonSetKey, withSavedConfiguration } from "./goo
 import {
   isAtRest,
   isBroken,
-  isOnTrial,
-  listMissingServices,
   listRolledBack,
   listWaitingPods,
-  livePods,
   type PodHistory,
   planLocalRollback,
   sumUpStandings,

@@ -3,14 +3,16 @@
  * That may be old by then, so the leader also writes a *turn*, for which the board asks once more.
  */
 
+import { evenIfBusyAnnotation } from "./annotations.ts";
 import { z } from "zod";
 import type { Pod } from "#api/kinds/pod.ts";
-import { isTerminating } from "#api/kinds/pod-state.ts";
+import { isPodActive, isTerminating } from "#api/kinds/pod-state.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import { isStoppedForValues } from "#api/rules/changed-values.ts";
 import { addTurnToMessage, takeTurnFromMessage } from "#previous-release/contract/passed-turn.ts";
-import { mayStopCondition, passedTurnCondition, stopRequestAnnotation } from "./annotations.ts";
+import { podProjectLabel } from "../projects/membership.ts";
+import { hasStopQuestion, mayStopCondition, passedTurnCondition, stopRequestAnnotation } from "./annotations.ts";
 
 const requestSchema = z.object({
   /** What has changed, or `restart` for `compose restart`. Each has its own controller, which withdraws only its own requests. */
@@ -88,4 +90,38 @@ export function withoutStop(pod: Pod): Pod {
   const { activeDeadlineSeconds: ___, ...unlimited } = pod.spec;
   const spec = isStoppedForValues(pod) ? unlimited : pod.spec;
   return { ...pod, metadata: { ...metadata, resourceVersion: `${resourceVersion}-kept` }, spec };
+}
+
+function listCopyKeys({ metadata: { namespace, labels }, spec }: Pod): string[] {
+  const project = labels?.[podProjectLabel];
+  return project === undefined ? [] : [`${namespace}/${project} ${spec.nodeName}`];
+}
+
+const indexByAskingCopy = (pod: Pod) => (hasStopQuestion(pod) && isPodActive(pod) ? listCopyKeys(pod) : []);
+
+interface Generational {
+  readonly metadata: { readonly generation?: number | undefined };
+}
+
+export interface SayChecks {
+  /** Whether the pod has a question, or another service of its Project on its board has one. */
+  hasQuestion(pod: Pod): boolean;
+  /** Whether `--even-if-busy` has overridden it for the present change of the pod's Project, or else of its workload. */
+  isOverridden(pod: Pod, workload: Generational): boolean;
+}
+
+/** Takes the leader's caches. */
+export function createSayChecks(
+  pods: { indexBy(listKeys: (pod: Pod) => string[]): { get(key: string): readonly Pod[] } },
+  projects: { get(key: string): Generational | undefined },
+): SayChecks {
+  const asking = pods.indexBy(indexByAskingCopy);
+  return {
+    hasQuestion: (pod) => hasStopQuestion(pod) || listCopyKeys(pod).some((key) => asking.get(key).length > 0),
+    isOverridden({ metadata: { namespace, labels, annotations } }, workload) {
+      const project = labels?.[podProjectLabel];
+      const { metadata } = (project && projects.get(`${namespace}/${project}`)) || workload;
+      return annotations?.[evenIfBusyAnnotation] === `${metadata.generation}`;
+    },
+  };
 }

@@ -1,12 +1,16 @@
 /** The real controllers, with the test in the place of the boards' answers. */
 
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { configMapResource } from "#api/kinds/config-map.ts";
 import { type Pod, podResource, podSchema } from "#api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
 import { findCondition } from "#api/meta/condition.ts";
+import { containerOrderAnnotation } from "#api/rules/container-order.ts";
+import { appNameLabel } from "#capabilities/compose/contract/annotations.ts";
 import { administrator } from "#test/support/apiserver/test-api.ts";
+import { ProjectFleet } from "#test/support/capabilities/rollouts/leader/projects/project-fleet.ts";
 import {
   imageOf,
   type kinds,
@@ -21,6 +25,7 @@ import {
   readStopAnswer,
   stopRequest,
 } from "../../contract/busy/stop-request.ts";
+import { serviceOfPod } from "../../contract/projects/board-copies.ts";
 
 let fleet: RolloutFleet;
 afterEach(() => fleet.small.stop());
@@ -298,6 +303,65 @@ it.each([
   busy.clear();
   await settle();
   expect(await listOld()).toEqual([]);
+});
+
+describe("a busy service of a Project", () => {
+  const db = { name: "db", namespace: "default" };
+  const listDatabases = async () => (await listPods()).filter((pod) => serviceOfPod(pod) === "db");
+  let project: ProjectFleet;
+
+  beforeEach(async () => {
+    project = await ProjectFleet.start();
+    fleet = project.base;
+    busy = new Set();
+    passedTurns.clear();
+    const { client } = fleet.small;
+    const values = { apiVersion: "v1", kind: "ConfigMap", metadata: web, data: { price: "1" } };
+    await client.create(configMapResource, configMapResource.schema.parse(values));
+    const images = { db: "v1", till: "v1" };
+    await project.applyServices(images);
+    const containers = [{ name: "db", image: "v1", envFrom: [{ configMapRef: { name: "web" } }] }];
+    const metadata = { annotations: { "bramble.io/restart-on-change": "true" } };
+    const template = { metadata: { labels: { [appNameLabel]: "db" } }, spec: { containers } };
+    await client.mergePatch(daemonSetResource, db, { metadata, spec: { template } });
+    await client.mergePatch(
+      daemonSetResource,
+      { ...db, name: "till" },
+      { spec: { template: { metadata: { annotations: question } } } },
+    );
+    await settle();
+    await project.applyProject(images, { "bramble.io/rollout-policy": "none" });
+    await project.is("Complete");
+    await settle(10);
+    busy.add("b1");
+  });
+
+  it("holds its sibling's restart for new values on its own board", async () => {
+    const before = new Set((await listDatabases()).map(({ metadata }) => metadata.uid));
+    const listOld = async () => (await listDatabases()).filter((pod) => before.has(pod.metadata.uid)).map(boardOf);
+    await fleet.small.client.mergePatch(configMapResource, web, { data: { price: "2" } });
+    await settle(50);
+    expect(await listOld()).toEqual(["b1"]);
+    busy.clear();
+    await settle();
+    expect(await listOld()).toEqual([]);
+  });
+
+  it("holds its sibling's `compose restart`, until somebody overrides it for the Project", async () => {
+    const { client } = fleet.small;
+    busy = new Set(fleet.small.boards.keys());
+    const annotations = containerOrderAnnotation.entry({ action: "restart", serial: "1" });
+    await client.mergePatch(daemonSetResource, db, { metadata: { annotations } });
+    await settle(20);
+    const findFirst = async () => (await listDatabases()).find((pod) => boardOf(pod) === "b1");
+    const held = (await findFirst())?.metadata ?? db;
+    expect(held).toMatchObject({ annotations: stopRequest.entry({ cause: "restart" }) });
+    expect(held).not.toMatchObject({ annotations });
+    const override = { [evenIfBusyAnnotation]: `${(await project.project()).metadata.generation}` };
+    await client.mergePatch(podResource, held, { metadata: { annotations: override } });
+    await settle(10);
+    expect((await findFirst())?.metadata).toMatchObject({ annotations });
+  });
 });
 
 it("the API refuses a mistake, and an annotation outside the template", async () => {

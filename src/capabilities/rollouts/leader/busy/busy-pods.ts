@@ -1,6 +1,8 @@
 /** Has the boards ask their containers before an update stops them (`docs/design/rollouts.md`). */
+
+import { projectResource } from "../../contract/projects/project.ts";
 import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
-import type { Pod } from "#api/kinds/pod.ts";
+import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodFinished } from "#api/kinds/pod-state.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { EventRecorder } from "#client/event-recorder.ts";
@@ -8,8 +10,9 @@ import type { Informer } from "#client/informer.ts";
 import { PodWriter } from "#controllers/pod-writer.ts";
 import type { PlannedStops, StopChecks, UpdatedWorkload } from "#controllers/stop-checks.ts";
 import type { SuccessorWaits } from "#controllers/successors.ts";
-import { evenIfBusyAnnotation, hasStopQuestion, stopRequestAnnotation } from "../../contract/busy/annotations.ts";
-import { type StopRequest, stopRequest } from "../../contract/busy/stop-request.ts";
+import { stopRequestAnnotation } from "../../contract/busy/annotations.ts";
+import { createSayChecks, type SayChecks, type StopRequest, stopRequest } from "../../contract/busy/stop-request.ts";
+import { podProjectLabel } from "../../contract/projects/membership.ts";
 import { planStops } from "./plan.ts";
 import type { IsUndone } from "./undone-pods.ts";
 
@@ -22,23 +25,23 @@ interface Stops extends PlannedStops {
   readonly isExempt?: (pod: Pod) => boolean;
 }
 
-export function isInQuestion(pod: Pod): boolean {
-  return hasStopQuestion(pod) || stopRequest.read(pod).state !== "absent";
-}
-
 export class BusyPods implements StopChecks {
   readonly isUndone: IsUndone;
+  readonly #checks: SayChecks;
   readonly #nodes: Informer<Node>;
   readonly #writer: PodWriter;
 
   constructor(context: ControllerContext, isUndone: IsUndone) {
     this.isUndone = isUndone;
+    this.#checks = createSayChecks(context.informers.for(podResource).cache, context.informers.for(projectResource).cache);
     this.#nodes = context.informers.for(nodeResource);
     this.#writer = new PodWriter(context, new EventRecorder(context, "rollout-controller"));
   }
 
+  readonly isInQuestion = (pod: Pod): boolean => this.#checks.hasQuestion(pod) || stopRequest.read(pod).state !== "absent";
+
   async ask(workload: UpdatedWorkload, stops: Stops, signal: AbortSignal): Promise<SuccessorWaits> {
-    const pods = stops.pods.filter(isInQuestion);
+    const pods = stops.pods.filter(this.isInQuestion);
     if (pods.length === 0) return new Map();
     const { cause = "template", isWaiting = () => false, isChosen = () => true } = stops;
     const { isExempt = (pod) => this.isUndone(workload, pod) } = stops;
@@ -47,7 +50,11 @@ export class BusyPods implements StopChecks {
     const { requests, waits } = planStops({
       cause,
       // A Deployment or StatefulSet counts a deleted pod as gone, so only a DaemonSet can give it another turn.
-      passesTurn: workload.kind === "DaemonSet" && workload.spec.updateStrategy.type === "RollingUpdate",
+      // A Project does that only for its revisions.
+      passesTurn:
+        workload.kind === "DaemonSet" &&
+        workload.spec.updateStrategy.type === "RollingUpdate" &&
+        (cause === "template" || !pods.some(({ metadata }) => metadata.labels?.[podProjectLabel])),
       pods,
       isAsked: (pod) =>
         (isDue(pod) || stopRequest.read(pod).state !== "absent") && this.hasSay(workload, pod) && !isExempt(pod),
@@ -67,10 +74,10 @@ export class BusyPods implements StopChecks {
     return waits;
   }
 
-  /** Whether the pod has a question that its board can ask, and that nobody has overridden. */
-  hasSay({ metadata: { generation } }: UpdatedWorkload, pod: Pod): boolean {
-    const isOverridden = pod.metadata.annotations?.[evenIfBusyAnnotation] === `${generation}`;
-    return hasStopQuestion(pod) && this.#boardOf(pod) !== undefined && !isOverridden && !isPodFinished(pod);
+  /** Whether the pod or a sibling has a question that its board can ask, and that nobody has overridden. */
+  hasSay(workload: UpdatedWorkload, pod: Pod): boolean {
+    const isOverridden = this.#checks.isOverridden(pod, workload);
+    return this.#checks.hasQuestion(pod) && this.#boardOf(pod) !== undefined && !isOverridden && !isPodFinished(pod);
   }
 
   rankForDeletion(pod: Pod): number {

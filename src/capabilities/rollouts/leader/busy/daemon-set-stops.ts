@@ -8,7 +8,7 @@ import type { DaemonSetRules } from "#controllers/daemon-set/board-view.ts";
 import { isOutdated } from "#controllers/daemon-set/rollout.ts";
 import type { DaemonSetGate } from "#controllers/update-gates.ts";
 import { explainBusyPod, hasPassedTurn, withoutStop } from "../../contract/busy/stop-request.ts";
-import { type BusyPods, isInQuestion } from "./busy-pods.ts";
+import type { BusyPods } from "./busy-pods.ts";
 
 export function withStopQuestions<Gate extends DaemonSetRules & Pick<DaemonSetGate, "pods">>(
   gate: Gate,
@@ -39,7 +39,7 @@ export function withStopQuestions<Gate extends DaemonSetRules & Pick<DaemonSetGa
     pods: gate.pods.map(asPlanned),
     passesTurn: (board) => gate.passesTurn(board) || board.live.some(holds),
     async findBusyPods({ boards, remove }, signal) {
-      if (!gate.pods.some(isInQuestion)) return new Set();
+      if (!gate.pods.some(busyPods.isInQuestion)) return new Set();
       const byName = new Map(boards.map((board) => [board.name, board]));
       const boardOf = (pod: Pod) => byName.get(pod.spec.nodeName ?? "");
       const isUpdated = (pod: Pod) => boardOf(pod)?.placement === "run";

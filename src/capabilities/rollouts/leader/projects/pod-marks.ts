@@ -1,5 +1,6 @@
 /** The labels and annotations that make a pod a part of its board's copy. Pure. */
 
+import { evenIfBusyAnnotation } from "../../contract/busy/annotations.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { nextVersionAnnotation } from "#api/pod-references.ts";
 import { workedWithAnnotation } from "#api/rules/daemon-set/template-hash.ts";
@@ -54,6 +55,7 @@ export function planPodMarks(marks: CopyMarks, pod: Pod, endsTurn: boolean, now:
     ...(endsTurn && {
       [turnOrder.key]: undefined,
       [nextVersionAnnotation]: undefined,
+      [evenIfBusyAnnotation]: undefined,
       ...(isAsked && { [stopRequest.key]: undefined }),
     }),
     [lifecycleKey]: marks.services.find(({ name }) => name === serviceOfPod(pod))?.lifecycle,
