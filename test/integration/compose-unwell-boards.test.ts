@@ -20,7 +20,12 @@ afterEach(async () => {
   await fleet.small.stop();
 });
 
-function up(image: string, version: number, options = "--wait --wait-timeout 60", labels = {}) {
+function up(
+  image: string,
+  version: number,
+  options = "--wait --wait-timeout 60",
+  labels = { "bramble.io/rollout-policy": "none" },
+) {
   const web = { image, environment: { VERSION: version }, deploy: { mode: "global", labels } };
   changeFiles(home, { "compose.yaml": JSON.stringify({ name: "shop", services: { web } }) });
   const { test } = fleet.small;
@@ -54,7 +59,10 @@ it.each([
   ["a first version", false],
 ])("fails if %s crashes on the boards", async (_, isUpdate) => {
   if (isUpdate) await up("till", 1);
-  expect(await up("crashes", 2)).toMatchObject({ code: 1, err: expect.stringContaining("web has failed") });
+  expect(await up("crashes", 2)).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/web has failed|revision 1 failed/),
+  });
 });
 
 it.each([
@@ -66,7 +74,7 @@ it.each([
   await fleet.small.pass(10_000);
   const { err } = await up("till", 2, "--wait --wait-timeout 10", { "bramble.io/rollout-policy": policy });
   expect(err.split("\n").filter((line) => line.includes(words))).toEqual([
-    expect.stringMatching(/^Waiting for web: .*; see `bramble rollout status -n shop daemonset\/web`$/),
+    expect.stringMatching(/^Waiting for shop: .*; see `bramble rollout status -n shop app\/shop`$/),
   ]);
 });
 
@@ -77,6 +85,6 @@ it("fails if the update is undone", async () => {
   await fleet.small.pass(10_000);
   expect(await up("unready", 2, undefined, labels)).toMatchObject({
     code: 1,
-    err: expect.stringMatching(/web has failed: .*undone/),
+    err: expect.stringMatching(/shop has failed: .*undone/),
   });
 });

@@ -73,7 +73,7 @@ async function readContainers(): Promise<ReadonlyMap<string, string>> {
 }
 
 async function readRollout() {
-  const text = await lab.kubectl(["-n", "shop", "get", "rolloutstate", "daemonset.till", "-o", "json"]);
+  const text = await lab.kubectl(["-n", "shop", "get", "rolloutstate", "project.shop", "-o", "json"]);
   return rolloutStateResource.schema.parse(JSON.parse(text)).status;
 }
 

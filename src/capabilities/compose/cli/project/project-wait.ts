@@ -45,6 +45,7 @@ export async function createProjectWait(
   if (first === undefined) return undefined;
   // An apply that changes something ends the mark of an undo, so this one is of an earlier apply.
   let hasEarlierUndo = rollbackWarnings(first).length > 0;
+  let wasStopped = false;
   const readView = createProjectReader(send);
   const name = projectNameFromKey(first.metadata.name ?? "");
   const waitFor = (why?: string): Awaited[] => [
@@ -75,7 +76,10 @@ export async function createProjectWait(
     const crashing = isJudged ? undefined : copies.flatMap(partsOf).find((pod) => isCrashing(pod) && !isExcused(pod));
     if (crashing !== undefined) throw describeCrash(crashing.spec.containers[0]?.name);
     const message = toOneLine(status?.message ?? "");
-    if (status?.phase === "Stopped") throw new UsageError(`${name} has failed: ${message}`);
+    // The undo may follow a moment later.
+    if (status?.phase === "Stopped" && wasStopped) throw new UsageError(`${name} has failed: ${message}`);
+    wasStopped = status?.phase === "Stopped";
+    if (wasStopped) return waitFor();
     const advice = `see \`bramble rollout status -n ${project.metadata.namespace} app/${name}\``;
     if (status?.approval !== undefined || status?.needsAttention) return waitFor(`${message}; ${advice}`);
     if (status !== undefined && (isUnproven(status) || status.undoing !== undefined))
