@@ -1,7 +1,11 @@
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { beforeEach, expect, it } from "vitest";
 import { perBoardClaimsAnnotation } from "#api/rules/volumes/per-board-claims.ts";
 import { voterOnlyRecord } from "#api/rules/voter-only.ts";
-import { TestApi } from "#test/support/apiserver/test-api.ts";
+import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { declaredFeatures } from "./contract/declared-features.ts";
 
 const sets = "/apis/apps/v1/namespaces/default/daemonsets";
@@ -64,4 +68,33 @@ it.each([
   const record = voterOnlyRecord({ node: "b1", voterId, version: "0.9.0", features, health: [] });
   expect((await test.send("POST", "/api/v1/namespaces/kube-system/configmaps", record)).status).toBe(201);
   expect((await test.send("POST", sets, withVolume())).status).toBe(status);
+});
+
+it("refuses a Project, and a DaemonSet that would follow one", async () => {
+  await declare("b1", previous);
+  const marks = { labels: { "bramble.io/compose-project": "shop" }, annotations: { "bramble.io/applied": "1" } };
+  const replies = [
+    await test.send("POST", "/apis/bramble.io/v1/namespaces/default/projects", { metadata: { name: "shop" } }),
+    await test.send("POST", sets, withVolume(marks)),
+  ];
+  const message = expect.stringContaining("the revisions of Compose projects need a newer release than 0.9.0");
+  for (const reply of replies) expect(reply).toMatchObject({ status: 403, body: { message } });
+});
+
+it.each([
+  ["has the previous release", true, "need a newer release than 0.9.0 on every voter: first upgrade b1"],
+  ["does not serve Projects", false, "has an earlier release than this command: first run `bramble upgrade`"],
+])("`compose up` writes nothing while a voter %s", async (_, servesProjects, words) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), "bramble-waiting-"));
+  const file = join(folder.path, "compose.yaml");
+  writeFileSync(file, "name: shop\nservices:\n  till: {image: till, deploy: {mode: global}}\n");
+  await declare("b1", previous);
+  const transport = test.api.asTransport(administrator);
+  const request: typeof transport.request = ({ path, ...rest }, signal) =>
+    transport.request({ ...rest, path: servesProjects ? path : path.replace("/projects", "/unknowns") }, signal);
+  const connect = async () => connectionTo({ ...transport, request });
+  const { code, err } = await brambleCommand(`compose up -f ${file}`, { actions: { connect } });
+  expect([code, err]).toEqual([1, expect.stringContaining(words)]);
+  expect(err).toContain("nothing is applied");
+  expect((await test.get("/api/v1/namespaces/shop")).status).toBe(404);
 });

@@ -1,4 +1,5 @@
 /** The features that release 0.9.0 would ignore. They are refused while a voter has it, because any voter may lead next. */
+
 import { ApiError } from "#api/api-error.ts";
 import { isNode } from "#api/kinds/kind-guards.ts";
 import { nodeResource } from "#api/kinds/node.ts";
@@ -8,6 +9,7 @@ import { perBoardClaimsAnnotation } from "#api/rules/volumes/per-board-claims.ts
 import type { AdmissionContext, MutatingStep, ObjectAdmissionRequest } from "#apiserver/admission/admission.ts";
 import type { ApiPlugin } from "#apiserver/api-plugin.ts";
 import { readCollection } from "#apiserver/storage/object-store.ts";
+import { projectOfSet } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { formatNames } from "#capabilities/upgrades/contract/fleet-state.ts";
 import { previousRelease, runsPreviousRelease } from "./contract/runs-previous-release.ts";
 import { listPreviousVoters } from "./previous-voters.ts";
@@ -24,6 +26,12 @@ interface Workload {
 }
 
 const features: readonly Feature[] = [
+  {
+    name: "the revisions of Compose projects",
+    onPreviousBoards: 'their global services fetch images, say "not now" and go back one by one there',
+    // Without its Project, such a DaemonSet would have no policy.
+    isUsedBy: (object) => object.kind === "Project" || projectOfSet(object) !== undefined,
+  },
   {
     name: "the volumes of global services",
     onPreviousBoards: "such a service is neither started nor updated there",

@@ -26,6 +26,7 @@ import {
   refuseForbiddenNetworks,
   refuseForbiddenPolicies,
   refuseInsecurePods,
+  refuseWithoutProject,
 } from "./refusals.ts";
 import { repeatFailedRuns } from "./run-again.ts";
 
@@ -81,6 +82,7 @@ export async function planProject(
   };
   // Adapt first, to fail before minutes are spent on builds.
   let converted = await adapt(named);
+  await refuseWithoutProject(session, converted, fieldManager);
   await refuseForbiddenNetworks(session, converted, fieldManager);
   await refuseInsecurePods(session, converted);
   const builds = await options.build?.();

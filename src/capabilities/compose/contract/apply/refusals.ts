@@ -5,11 +5,13 @@ import { ApiError, findCause } from "#api/api-error.ts";
 import { apiPath, pathOfObject } from "#api/api-path.ts";
 import { applyObject } from "#api/requests/apply-object.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { httpStatus, ignoreStatus } from "#api/send-request.ts";
 import { fixedAddressesAnnotation } from "#api/services/fixed-addresses.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import { isSharing, networkRequest } from "../networks.ts";
 import { ComposeError } from "../notes.ts";
+import { isProjectObject } from "../seal-project.ts";
 import { ignoreForbidden, listKind } from "./live-objects.ts";
 
 const containerSchema = z.looseObject({
@@ -37,6 +39,23 @@ export async function findForbiddenNamespace(
   if (object === undefined || (await findRefusal(session, object, fieldManager)) === undefined) return undefined;
   if (await ignoreForbidden(listKind(session, "Deployment", namespace))) return object;
   throw new ComposeError(at, `you may not create or use the namespace ${namespace}: ${advice}`);
+}
+
+/** Throws `ComposeError` if the Project cannot be written, as during an upgrade. Without it, the services would have no policy. */
+export async function refuseWithoutProject(
+  session: RequestSession,
+  { objects, namespace, at }: Converted,
+  fieldManager: string,
+): Promise<void> {
+  const project = objects.find(({ object }) => isProjectObject(object))?.object;
+  const isServed = await ignoreForbidden(listKind(session, "Project", namespace)).then(
+    () => true,
+    ignoreStatus(httpStatus.notFound),
+  );
+  const refusal = isServed
+    ? project && (await findRefusal(session, project, fieldManager))
+    : "the voter that answers has an earlier release than this command: first run `bramble upgrade`";
+  if (refusal !== undefined) throw new ComposeError(at, `nothing is applied, because ${refusal}`);
 }
 
 /** Throws `ComposeError` if the API server forbids a Service that joins other projects, or has a fixed address. */
