@@ -1,5 +1,7 @@
 /** The images of a workload's pod template, and the change of the template that takes an update. */
+
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import {
   type ContainerImage,
   listTemplateImages,
@@ -60,6 +62,6 @@ export function withTakenRecords(template: PodTemplateSpec, records: TakenUpdate
  * Builds the merge patch that gives the changed fields back to the managers that had them in `before`. Without it, the
  * user's next server-side apply of another image would be refused as a conflict.
  */
-export function buildOwnersPatch({ metadata: { managedFields } }: Workload): object {
+export function buildOwnersPatch({ metadata: { managedFields } }: ApiObject): object {
   return { metadata: { managedFields } };
 }

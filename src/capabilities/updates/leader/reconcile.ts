@@ -1,5 +1,7 @@
 /** Keeps the ImageUpdate of each workload that wants updates, starts its looks, and takes the updates that are due. */
+
 import { ApiError } from "#api/api-error.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
 import type { Resource } from "#api/resource.ts";
 import { getTemplate, type Workload } from "#api/rules/workload-template.ts";
 import { autoRollbackAnnotation, rolloutPolicyName } from "#capabilities/rollouts/contract/annotations.ts";
@@ -22,6 +24,7 @@ import { UpdateWriter } from "./update-writer.ts";
 import { readPodsOfUpdates } from "./waiting-pods.ts";
 import { readWorkloadFacts, type WorkloadFacts } from "./workload-facts.ts";
 import { type LookOrder, type OpenRegistry, WorkloadLooks } from "./workload-looks.ts";
+import { findSteering } from "./workload-rollout.ts";
 
 export interface UpdaterOptions extends ControllerContext {
   /** Undefined while the clock may be wrong. */
@@ -102,8 +105,9 @@ export class ImageUpdater {
       data: Object.values(dataStatus).some((value) => value !== undefined) ? dataStatus : undefined,
     };
     const state = await this.#writer.writeStatus(before, status, signal);
-    if (needsRollbackTurnedOn(workload, settings) && looks.refusal === undefined)
-      return recordRefusal(looks, this.#writer.turnOnRollback(resource, workload, signal));
+    const steering = findSteering(informers, workload);
+    if (needsRollbackTurnedOn(workload, steering, settings) && looks.refusal === undefined)
+      return recordRefusal(looks, this.#writer.turnOnRollback(resource, steering, signal));
     const isDue = updates.length > 0 && waits === undefined;
     const isFresh = look !== undefined && clock.monotonicMs() - look.endedMs < freshMs;
     if (isDue && (isFresh || requested !== undefined))
@@ -172,9 +176,9 @@ function formatCheckCommand({ metadata }: Workload): string {
 }
 
 /** Nobody watches an automatic update, so a broken one must be undone, unless the user has decided otherwise. */
-function needsRollbackTurnedOn(workload: Workload, { mode }: UpdateSettings): boolean {
+function needsRollbackTurnedOn(workload: Workload, steering: ApiObject, { mode }: UpdateSettings): boolean {
   if (mode === "notify" || workload.kind === "CronJob" || isFromSource(workload)) return false;
-  return rolloutPolicyName(workload) === undefined && !workload.metadata.annotations?.[autoRollbackAnnotation];
+  return rolloutPolicyName(steering) === undefined && !steering.metadata.annotations?.[autoRollbackAnnotation];
 }
 
 function hashInputs(workload: Workload, { images, architectures }: WorkloadFacts, { pattern }: UpdateSettings): string {

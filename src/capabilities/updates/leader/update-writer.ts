@@ -1,9 +1,11 @@
 /** Writes ImageUpdates and workloads. Each method waits until the cache shows its write. */
+
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import type { Resource } from "#api/resource.ts";
 import type { Workload } from "#api/rules/workload-template.ts";
 import { autoRollbackAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
+import { type Project, projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
 import { rolloutStateName } from "#capabilities/rollouts/contract/rollout-state-name.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { EventRecorder } from "#client/event-recorder.ts";
@@ -60,7 +62,7 @@ export class UpdateWriter {
     data: DataPlan,
     signal: AbortSignal,
   ): Promise<void> {
-    await this.#changeWorkload(resource, workload, withUpdates(workload, updates, data.update), signal);
+    await this.#change(resource, workload, withUpdates(workload, updates, data.update), signal);
     const message = updates.map(({ container, tag, digest }) => `${container} gets ${tag}@${digest}`).join(", ");
     this.#recorder.record(workload, { type: "Normal", reason: "ImageUpdated", message });
     const { unkept } = data.status;
@@ -68,13 +70,15 @@ export class UpdateWriter {
       this.#recorder.record(workload, { type: "Warning", reason: "DataNotKept", message: unkept });
   }
 
-  async turnOnRollback(resource: Resource<Workload>, workload: Workload, signal: AbortSignal): Promise<void> {
-    const annotations = { ...workload.metadata.annotations, [autoRollbackAnnotation]: "true" };
-    const changed = { ...workload, metadata: { ...workload.metadata, annotations } };
-    await this.#changeWorkload(resource, workload, changed, signal);
+  /** `resource` is that of the workload, even if its Project steers it. */
+  async turnOnRollback(resource: Resource<Workload>, steering: Project | Workload, signal: AbortSignal): Promise<void> {
+    const annotations = { ...steering.metadata.annotations, [autoRollbackAnnotation]: "true" };
+    const metadata = { ...steering.metadata, annotations };
+    if (steering.kind === "Project") await this.#change(projectResource, steering, { ...steering, metadata }, signal);
+    else await this.#change(resource, steering, { ...steering, metadata }, signal);
   }
 
-  async #changeWorkload(resource: Resource<Workload>, before: Workload, after: Workload, signal: AbortSignal) {
+  async #change<T extends ApiObject>(resource: Resource<T>, before: T, after: T, signal: AbortSignal) {
     const { client } = this.#context;
     await client.update(resource, after, signal);
     const written = await client.mergePatch(resource, before.metadata, buildOwnersPatch(before), signal);

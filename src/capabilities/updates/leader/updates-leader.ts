@@ -1,4 +1,5 @@
 /** Finds the workloads that want updates. The code that looks for them is loaded when the first one appears. */
+
 import { jobResource } from "#api/kinds/batch/job.ts";
 import { namespaceResource } from "#api/kinds/namespace.ts";
 import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
@@ -11,6 +12,7 @@ import { workloadResources } from "#api/rules/workload-kinds.ts";
 import { getTemplate, type Workload } from "#api/rules/workload-template.ts";
 import { imagePinResource } from "#capabilities/images/contract/image-pin.ts";
 import { loadedImageResource } from "#capabilities/images/contract/loaded-image.ts";
+import { projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
 import { rolloutStateResource } from "#capabilities/rollouts/contract/rollout-state.ts";
 import { volumeReportAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { done, type Outcome } from "#client/controller.ts";
@@ -18,6 +20,7 @@ import type { ControllerContext } from "#client/controller-context.ts";
 import { defineController, watch } from "#client/define-controller.ts";
 import { objectKey } from "#client/object-cache.ts";
 import type { ControllerExtension, LeaderContext } from "#controllers/controller-extension.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
 import { type ImageUpdate, imageUpdateKey, imageUpdateResource } from "../contract/image-update.ts";
 import { isSwitchedOff } from "../contract/newer-image.ts";
@@ -43,6 +46,8 @@ export function updatesLeader(
 
   const findSettings = (workload: Workload) => {
     const { metadata } = workload;
+    // Its Project keeps a removed service only for the boards of earlier revisions.
+    if (controllerOf(workload)?.kind === projectResource.kind) return undefined;
     const namespace = namespaces.cache.get(metadata.namespace ?? "");
     return readUpdateSettings([metadata, getTemplate(workload).metadata, namespace?.metadata]);
   };
@@ -85,6 +90,8 @@ export function updatesLeader(
   }
 
   const listAllKeys = () => Array.from(states.cache.values(), objectKey);
+  const listKeysIn = (namespace: string | undefined) => listAllKeys().filter((key) => key.startsWith(`${namespace}/`));
+  const listSettings = ({ metadata }: ApiObject) => [metadata.generation, metadata.annotations];
   const waiting = states.cache.indexBy(({ metadata, status }) =>
     status.data?.waits === undefined ? [] : [metadata.namespace ?? ""],
   );
@@ -101,12 +108,20 @@ export function updatesLeader(
         const order = findAwaitedOrder(informers, object);
         return order === undefined ? [] : [`${object.metadata.namespace}/${order.owner}`];
       }),
-      watch(informers.for(rolloutStateResource), ({ key }) => (states.cache.get(key) === undefined ? [] : [key])),
+      watch(informers.for(rolloutStateResource), ({ key, object }) => {
+        if (controllerOf(object)?.kind === projectResource.kind) return listKeysIn(object.metadata.namespace);
+        return states.cache.get(key) === undefined ? [] : [key];
+      }),
+      watch(informers.for(projectResource), (change) =>
+        change.type === "updated" && sameJson(listSettings(change.old), listSettings(change.object))
+          ? []
+          : listKeysIn(change.object.metadata.namespace),
+      ),
       watch(informers.for(nodeResource), (change) =>
         change.type === "updated" && summarizeBoard(change.old) === summarizeBoard(change.object) ? [] : listAllKeys(),
       ),
       watch(informers.for(persistentVolumeResource), ({ object }) => [
-        ...listAllKeys().filter((key) => key.startsWith(`${object.spec.claimRef?.namespace}/`)),
+        ...listKeysIn(object.spec.claimRef?.namespace),
         ...[findOrderingKey(object) ?? []].flat(),
       ]),
       watch(namespaces, ({ key }) =>

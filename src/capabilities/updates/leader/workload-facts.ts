@@ -1,8 +1,8 @@
 /** Reads from the leader's caches which builds a workload runs, on which boards, and whether it can begin a rollout. */
+
 import { nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodActive, isPodReady } from "#api/kinds/pod-state.ts";
-import { controllerOf } from "#api/meta/owner.ts";
 import { hasStopOrder } from "#api/rules/container-order.ts";
 import { findPinOfPod, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { fullImageName } from "#api/rules/images/image-name.ts";
@@ -24,13 +24,13 @@ import {
   readBooleanAnnotation,
   valuesWarnings,
 } from "#capabilities/rollouts/contract/annotations.ts";
-import { type RolloutStatus, rolloutStateResource } from "#capabilities/rollouts/contract/rollout-state.ts";
+import type { RolloutStatus } from "#capabilities/rollouts/contract/rollout-state.ts";
 import { countRestarts } from "#capabilities/rollouts/contract/stages/member.ts";
 import type { SharedInformers } from "#client/shared-informers.ts";
 import { notReadyBoardNames } from "#controllers/away-boards.ts";
-import { imageUpdateKey } from "../contract/image-update.ts";
 import { listImages } from "../contract/workload-images.ts";
 import type { UnfetchedImages, WatchedImage } from "./plan.ts";
+import { findRolloutStatus, findSteering, hasComingRevision } from "./workload-rollout.ts";
 
 export interface WorkloadFacts {
   readonly images: readonly WatchedImage[];
@@ -75,11 +75,6 @@ export function readWorkloadFacts(informers: SharedInformers, workload: Workload
     obstacle: findObstacle(informers, workload, pods),
     offlineWriter: findOfflineWriter(workload, pods, notReadyBoardNames(nodes)),
   };
-}
-
-function findRolloutStatus(informers: SharedInformers, workload: Workload): RolloutStatus | undefined {
-  const state = informers.for(rolloutStateResource).cache.get(imageUpdateKey(workload));
-  return state !== undefined && controllerOf(state)?.uid === workload.metadata.uid ? state.status : undefined;
 }
 
 /** Returns the images of the last failed version, if nothing but their download has failed. */
@@ -128,9 +123,10 @@ function findObstacle(informers: SharedInformers, workload: Workload, pods: read
   const isStopped = hasStopOrder(workload) || getTemplate(workload).spec.nodeSelector?.[stoppedLabel] !== undefined;
   if (isStopped || ("replicas" in spec && spec.replicas === 0) || ("suspend" in spec && spec.suspend))
     return "the workload is stopped, so the build cannot be tested";
-  if (("paused" in spec && spec.paused) || readBooleanAnnotation(workload, pausedAnnotation))
+  const steering = findSteering(informers, workload);
+  if (("paused" in spec && spec.paused) || readBooleanAnnotation(steering, pausedAnnotation))
     return "the workload's rollouts are paused";
-  if ("jobTemplate" in spec || !needsRolloutState(workload)) return undefined;
+  if ("jobTemplate" in spec || (steering === workload && !needsRolloutState(workload))) return undefined;
   // A new template takes the current values. If those have failed, the build would be blamed and never tried again.
   const [difference] = valuesWarnings(workload);
   if (difference !== undefined) return difference;
@@ -140,5 +136,6 @@ function findObstacle(informers: SharedInformers, workload: Workload, pods: read
   const isHealthy = (pod: Pod) => isPodReady(pod) && countRestarts(pod) === 0;
   const isFirstAndReady = status?.good === undefined && pods.length > 0 && pods.every(isHealthy);
   const isFree = status !== undefined && (status.phase !== "Progressing" || isFirstAndReady);
-  return isFree ? undefined : "the current rollout must end first";
+  const mustWait = !isFree || (steering.kind === "Project" && hasComingRevision(informers, steering, status));
+  return mustWait ? "the current rollout must end first" : undefined;
 }

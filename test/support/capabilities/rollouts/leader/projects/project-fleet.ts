@@ -18,7 +18,7 @@ export class ProjectFleet {
   readonly base: RolloutFleet;
   readonly small: RolloutFleet["small"];
 
-  private constructor(base: RolloutFleet) {
+  constructor(base: RolloutFleet) {
     this.base = base;
     this.small = base.small;
   }
