@@ -14,6 +14,8 @@ export const policyAnnotation = "bramble.io/rollout-policy";
 export const autoRollbackAnnotation = "bramble.io/auto-rollback";
 /** Set by the fleet when it has put the last good template back: which version failed, and why. */
 export const undoneAnnotation = "bramble.io/undone";
+/** The field manager as which the fleet puts a good version back. */
+export const rollbackManager = "bramble-rollback";
 /** On a DaemonSet or StatefulSet: with `"true"`, no further pod is replaced. A Deployment has `spec.paused`. */
 export const pausedAnnotation = "bramble.io/rollout-paused";
 /** The value of `policyAnnotation` that switches the default of global Compose services off. */

@@ -231,3 +231,47 @@ it("tells who has discarded a stray directory or emptied a board's trash", async
     /anna .*shed.* the directory 0000000a discarded, 0000000b removed from the trash/,
   );
 });
+
+it("tells of a Project's revision, of its pause and of its undo in one entry each", async () => {
+  const { send, told } = await openFleet();
+  const project = "/apis/bramble.io/v1/namespaces/default/projects";
+  const sets = "/apis/apps/v1/namespaces/default/daemonsets";
+  const fleetWrites = (path: string, body: object, query = {}) =>
+    send({ method: "PATCH", path, body, query }, { user: "system:bramble-controller", groups }, true);
+  const marks = (digest: string) => ({ labels, annotations: { "bramble.io/applied": digest } });
+  const list = (digest: string, ...names: string[]) => names.map((name) => ({ kind: "DaemonSet", name, digest }));
+  const current = (revision: number, versions: object) => {
+    const services = Object.entries(versions).map(([name, version]) => ({ name, version }));
+    return { revision, template: buildTemplate("web", [], { "bramble.io/global-services": JSON.stringify(services) }) };
+  };
+  const spec = { services: list("1", "db", "screen", "web"), description: "9f1c2ab Begin" };
+  await send({ method: "POST", path: project, body: { metadata: { name: "default.wiki", labels }, spec } });
+  for (const name of ["db", "screen", "web"])
+    await send({ method: "POST", path: sets, body: { ...buildDeployment(name), metadata: { name, ...marks("1") } } });
+  await told();
+  const path = `${project}/default.wiki`;
+  await send({
+    method: "PATCH",
+    path,
+    body: { spec: { services: list("2", "db", "web"), description: "Fix the tax" } },
+  });
+  await send({ method: "PATCH", path: `${sets}/db`, body: { metadata: marks("2") } });
+  const taken = buildTemplate("web:2", [], { "bramble.io/taken-updates": "[]" });
+  await send({ method: "PATCH", path: `${sets}/web`, body: { metadata: marks("2"), spec: { template: taken } } });
+  await fleetWrites(path, { spec: { current: current(2, { db: "a", web: "b" }) } });
+  await told();
+  await send({ method: "PATCH", path, body: { metadata: { annotations: { "bramble.io/rollout-paused": "true" } } } });
+  await told();
+  const template = buildTemplate("web:1", [], { "bramble.io/taken-updates": null });
+  await fleetWrites(`${sets}/web`, { spec: { template } }, { fieldManager: "bramble-rollback" });
+  await fleetWrites(path, {
+    metadata: { annotations: { "bramble.io/undone": "it crashed" } },
+    spec: { ...spec, current: current(1, { db: "a", screen: "a", web: "a" }) },
+  });
+  expect(await told()).toEqual([
+    'anna deployed default/wiki | "9f1c2ab Begin"; db created: image web:1; screen created: image web:1; web created: image web:1',
+    'anna changed default/wiki | "Fix the tax"; screen removed; web: image web:1 -> web:2',
+    "anna changed default/wiki | rollout paused",
+    "default/wiki went back to its last good version | from revision 2 to 1: screen, web",
+  ]);
+});

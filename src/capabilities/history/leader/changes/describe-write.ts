@@ -1,4 +1,5 @@
 /** Reduces a write to the few words that the history may keep of it. Pure. */
+
 import { tokenNamespace, tokenSecretType } from "#api/board-token.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
@@ -9,7 +10,7 @@ import { keptSecretType } from "#capabilities/compose/contract/annotations.ts";
 import { accessGrants, telemetryGrants } from "#protocol/access/account-grants.ts";
 import { dashboardAccount } from "#protocol/dashboard-sign-in.ts";
 import { nameUser } from "./authors.ts";
-import { listDifferences, listImagesAndPodChanges, readField } from "./differences.ts";
+import { describeApply, isProject, listDifferences, listImagesAndPodChanges, readField } from "./differences.ts";
 import type { Author, ObjectChange } from "./plan.ts";
 
 const ignoredKinds = ["Event", "Lease", "Endpoints", "EndpointSlice", "CertificateSigningRequest", "LoadedImage"];
@@ -47,7 +48,8 @@ export function describeWrite(
   if (verb === "changed" && differences.length === 0) return undefined;
   const { group, plural } = resource;
   const isWorkload = ["apps", "batch"].includes(group) && workloadResourceNames.some((each) => each === plural);
-  const isViewable = isWorkload || (["", "networking.k8s.io"].includes(group) && viewableKinds.includes(kind));
+  const isViewable =
+    isWorkload || isProject(object) || (["", "networking.k8s.io"].includes(group) && viewableKinds.includes(kind));
   return {
     verb,
     // Operators have kinds of the same names, such as Longhorn's Node.
@@ -59,6 +61,7 @@ export function describeWrite(
     needs: isViewable ? undefined : { group, resource: plural },
     plainName: findPlainName(object),
     isProjectFile: isProjectFile(object),
+    isProject: isProject(object),
     differences: differences.slice(0, differencesMax),
   };
 }
@@ -94,8 +97,9 @@ function isBookkeeping(object: ApiObject): boolean {
   return kind === "Secret" && ignoredSecretType.test(String(readField(object, ["type"])));
 }
 
-/** Returns a workload's images, or who has which role by a binding. */
+/** Returns a workload's images, a Project's description, or who has which role by a binding. */
 function summarize(object: ApiObject): readonly string[] {
+  if (isProject(object)) return describeApply(undefined, object);
   const subjects = readField(object, ["subjects"]);
   if (!object.kind.endsWith("RoleBinding") || !Array.isArray(subjects))
     return listImagesAndPodChanges(undefined, object);

@@ -12,8 +12,10 @@ import {
   readBooleanAnnotation,
 } from "#capabilities/rollouts/contract/annotations.ts";
 import { listTemplateChanges } from "#capabilities/rollouts/contract/history/template-changes.ts";
+import type { Project, ProjectService } from "#capabilities/rollouts/contract/projects/project.ts";
 import { discardAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { volumeReportOf } from "#capabilities/volumes/contract/volume-report.ts";
+import { toOneLine } from "#lib/one-line.ts";
 import { sameJson } from "#lib/same-json.ts";
 
 /** Bramble's own annotations are mostly orders, whose results have entries. The others are the clients' bookkeeping. */
@@ -27,7 +29,9 @@ export function listDifferences(before: ApiObject, after: ApiObject): string[] {
   const { labels = {} } = after.metadata;
   return [
     ...listImagesAndPodChanges(before, after),
-    ...compare("spec").flatMap((change) => describeSetting(before, after, change)),
+    ...(isProject(after)
+      ? describeApply(before as Project, after)
+      : compare("spec").flatMap((change) => describeSetting(before, after, change))),
     ...[...compare("data"), ...compare("binaryData")].map(({ key, verb }) => `key ${key} ${verb}`),
     ...compare().flatMap(({ key, verb }) => (fieldsOfTheirOwn.includes(key) ? [] : `${key} ${verb}`)),
     ...compare("metadata", "labels")
@@ -37,6 +41,22 @@ export function listDifferences(before: ApiObject, after: ApiObject): string[] {
       ),
     ...compare("metadata", "annotations").flatMap((change) => describeAnnotation(after, change)),
     ...(isBoard ? listDiscarded(before, after) : []),
+  ];
+}
+
+export function isProject(object: ApiObject): object is Project {
+  return object.kind === "Project" && object.apiVersion === "bramble.io/v1";
+}
+
+/** The services tell their own changes. A removed global one has none, because it stays for the boards that need it. */
+export function describeApply(before: Project | undefined, { spec }: Project): string[] {
+  const { description = "", services } = spec;
+  const isGone = ({ kind, name }: ProjectService) =>
+    kind === "DaemonSet" && !services.some((each) => each.name === name);
+  const isDescribed = description !== "" && description !== before?.spec.description;
+  return [
+    ...(isDescribed ? [`"${toOneLine(description, 100)}"`] : []),
+    ...(before?.spec.services.filter(isGone).map(({ name }) => `${name} removed`) ?? []),
   ];
 }
 

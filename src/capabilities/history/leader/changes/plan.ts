@@ -25,6 +25,8 @@ export interface ObjectChange {
   readonly plainName?: string | undefined;
   /** Whether the object only keeps the Compose file, which every apply writes. */
   readonly isProjectFile?: boolean;
+  /** Whether the object is the application's Project, whose differences are those of the whole application. */
+  readonly isProject?: boolean;
   readonly differences: readonly string[];
 }
 
@@ -107,7 +109,8 @@ function describeApplication(application: string, changes: readonly ObjectChange
   const { namespace, name = "", resource } = workloads[0] ?? changes[0] ?? {};
   const workload = resource === undefined ? undefined : { resource, name };
   const verb = workloads.length === 0 ? "changed" : findCommonVerb(changes);
-  const others = changes.filter((each) => each.resource === undefined && !each.isProjectFile && verb === "changed");
+  const isPart = (each: ObjectChange) => each.resource === undefined && !each.isProjectFile && !each.isProject;
+  const others = verb === "changed" ? changes.filter(isPart) : [];
   // One service of a project may come or go while the others stay.
   const isWhole = name === application || changes.length > workloads.length;
   const titleVerb = !isWhole ? "changed" : verb === "created" ? "deployed" : verb;
@@ -137,7 +140,12 @@ function describeSteering(application: string, changes: readonly ObjectChange[])
 /** `told` are those of the changes that are worth a sentence. */
 function describeDetail(told: readonly ObjectChange[], changes: readonly ObjectChange[]): string {
   const file = changes.find(({ isProjectFile }) => isProjectFile);
-  return told.length === 0 && file !== undefined ? `the Compose file ${file.verb}` : listSentences(told, false);
+  const ofWhole = changes.flatMap(({ isProject, verb, differences }) =>
+    isProject && verb !== "deleted" ? differences : [],
+  );
+  const ofParts =
+    told.length === 0 && file !== undefined ? `the Compose file ${file.verb}` : listSentences(told, false);
+  return [...ofWhole, ofParts].filter(Boolean).join("; ");
 }
 
 /** Names no object, because readers may not be allowed to list them all. */

@@ -7,6 +7,7 @@ import type { LeaderContext } from "#controllers/controller-extension.ts";
 import { shortestWaitMs } from "#controllers/earliest.ts";
 import { epochMs } from "#lib/dates.ts";
 import type { BoardStreams } from "#protocol/board-stream.ts";
+import { rollbackManager } from "../../contract/annotations.ts";
 import { partsOf } from "../../contract/projects/board-copies.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { RolloutSettings } from "../../contract/stages/terms.ts";
@@ -126,7 +127,8 @@ export class RolloutDriver {
     signal: AbortSignal,
     path?: string[],
   ): Promise<void> {
-    const written = await updateObject(this.#context, resource, undone, signal);
+    const client = this.#context.client.withQuery({ fieldManager: rollbackManager });
+    const written = await updateObject({ ...this.#context, client }, resource, undone, signal);
     const managedFields = restoreFieldOwners(undone.metadata.managedFields, written.metadata.managedFields, path);
     if (managedFields !== undefined) await patchMetadata(this.#context, resource, written, { managedFields }, signal);
   }
