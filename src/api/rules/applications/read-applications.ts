@@ -31,7 +31,7 @@ export async function listResources(send: SendRequest, namespace: string | undef
   const lists = await Promise.all(
     resources.map((resource, place) => {
       const listing = listObjects(send, { resource, namespace });
-      return place === 0 ? listing : listing.catch(ignoreStatus(httpStatus.forbidden));
+      return place === 0 ? listing : listing.catch(ignoreStatus(httpStatus.forbidden, httpStatus.notFound));
     }),
   );
   return {

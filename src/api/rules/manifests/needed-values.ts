@@ -51,7 +51,7 @@ export function listNeedsOfWorkloads(facts: WorkloadFacts): readonly Need[] {
       references: specReferences(spec as Pod["spec"]),
     });
     const earlier = listEarlierRevisions(workload, facts);
-    const versions = listKeptVersions(workload, facts.rolloutstates);
+    const versions = listKeptVersions(workload, facts);
     const kept = earlier.filter((revision) => versions.has(versionOf(revision, facts)));
     return [
       need("", workloadSchema.parse(workload).spec.template),

@@ -29,6 +29,7 @@ import { encodeObject } from "#apiserver/storage/object-codec.ts";
 import { objectKey } from "#apiserver/storage/object-key.ts";
 import { readCollection } from "#apiserver/storage/object-store.ts";
 import { isClaimObject } from "#capabilities/compose/contract/workload-data.ts";
+import { withoutRevisions } from "#capabilities/rollouts/contract/projects/without-revisions.ts";
 import { withRunningValues } from "#capabilities/rollouts/contract/values/running-values.ts";
 import { isCopyName } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
 import { describeWayBack } from "#capabilities/volumes/contract/restore-command.ts";
@@ -165,7 +166,9 @@ async function findAffected(
   const isValue = isSecret(oldObject) || isConfigMap(oldObject);
   if (listAffected(isValue ? [...frame, toPlain(oldObject)] : frame).length === 0) return undefined;
   const values = await read([...valueResources, "serviceaccounts", "rolloutstates"]);
-  const objects = withRunningValues([...owners, ...others, ...values]).map(toPlain);
+  const objects = withRunningValues([...owners, ...others, ...values])
+    .map(withoutRevisions)
+    .map(toPlain);
   const volumes = (await read(["persistentvolumes"])).filter(isVolume);
   const contents: NamespaceContents = {
     home: toPlain(home),

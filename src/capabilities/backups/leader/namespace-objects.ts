@@ -6,6 +6,7 @@ import { formatTime } from "#api/meta/time.ts";
 import { annotationsToRestore } from "#api/rules/applications/first-created.ts";
 import { plainObjectSchema } from "#api/rules/manifests/manifest-object.ts";
 import { applyOrderOf } from "#api/rules/manifests/plan-prune.ts";
+import { withoutRevisions } from "#capabilities/rollouts/contract/projects/without-revisions.ts";
 import { withRunningValues } from "#capabilities/rollouts/contract/values/running-values.ts";
 import { backupsSinceAnnotation, oldestAllowedMs } from "../contract/backups-since.ts";
 import { isRestorable } from "../contract/restorable-objects.ts";
@@ -24,7 +25,7 @@ export function namespaceManifests(
   return withRunningValues(own)
     .filter(isRestorable)
     .sort((one, other) => applyOrderOf(one) - applyOrderOf(other))
-    .map((object) => toManifest(object, request));
+    .map((object) => toManifest(withoutRevisions(object), request));
 }
 
 function toManifest(stored: ApiObject, request: RestoreRequest): ApiObject {

@@ -7,6 +7,7 @@ import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
+import { globalServicesAnnotation } from "#api/rules/manifests/kept-versions.ts";
 import { templateOf } from "#api/rules/template-revision.ts";
 import { lifetimes } from "#lib/lifetimes.ts";
 import { memoize } from "#lib/memoize.ts";
@@ -22,9 +23,6 @@ const serviceVersionSchema = z.object({
   lifecycle: z.string().optional(),
 });
 export type ServiceVersion = z.infer<typeof serviceVersionSchema>;
-
-/** Set by the fleet in the template of a Project's revision: the versions of its global services. */
-const globalServicesAnnotation = "bramble.io/global-services";
 
 export const globalServices = defineJsonAnnotation(globalServicesAnnotation, z.array(serviceVersionSchema));
 

@@ -17,7 +17,7 @@ export function withRunningValues(objects: readonly ApiObject[]): readonly ApiOb
     const state = objects.find(
       (each) => each.kind === "RolloutState" && controllerOf(each)?.uid === workload.metadata.uid,
     );
-    const record = state && valuesRecord.read(state).value;
+    const record = valuesRecord.read(workload).value ?? (state && valuesRecord.read(state).value);
     if (record === undefined) continue;
     const { template } = (workload as ApiObject & { readonly spec: { readonly template: PodTemplateSpec } }).spec;
     for (const use of listValueReferences(template)) {
