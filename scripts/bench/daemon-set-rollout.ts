@@ -20,27 +20,33 @@ export interface Rollout {
 }
 
 /** Creates the DaemonSet or gives it another template, and waits until `pods` of them are ready. */
-export async function rollOut(lab: Lab, template: number, pods: number): Promise<Rollout> {
+export function rollOut(lab: Lab, template: number, pods: number): Promise<Rollout> {
   const { record } = lab;
-  const voter = brambleProcess(record.name, "b1");
   // Looking must not cost the voter a handshake each time.
   const api = new FleetApi(record.name, boardNamed(record, "b1"), { keepsConnection: true, isPatient: true });
+  return measureVoter(lab, async () => {
+    await lab.kubectl(["apply", "--validate=false", "-f", "-"], JSON.stringify(buildDaemonSet("hello", template)));
+    await waitForRollout(api, "hello", pods, checkEveryMs);
+  });
+}
+
+export async function measureVoter(lab: Lab, rollout: () => Promise<void>): Promise<Rollout> {
+  const voter = brambleProcess(lab.record.name, "b1");
   const revisionBefore = await revisionOf(lab);
   const cpuBefore = cpuSeconds(voter);
   const begunAtMs = performance.now();
-  await lab.kubectl(["apply", "--validate=false", "-f", "-"], JSON.stringify(daemonSet(template)));
-  await waitForRollout(api, "hello", pods, checkEveryMs);
+  await rollout();
   const seconds = (performance.now() - begunAtMs) / 1_000;
   await pause(aftermathMs);
   return { seconds, voterCpuSeconds: cpuSeconds(voter) - cpuBefore, writes: (await revisionOf(lab)) - revisionBefore };
 }
 
-function daemonSet(template: number) {
-  const labels = { app: "hello" };
+export function buildDaemonSet(name: string, template: number) {
+  const labels = { app: name };
   return {
     apiVersion: "apps/v1",
     kind: "DaemonSet",
-    metadata: { name: "hello", namespace: "default" },
+    metadata: { name, namespace: "default" },
     spec: {
       selector: { matchLabels: labels },
       // All at once: how fast the fleet is, not how careful.

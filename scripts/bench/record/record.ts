@@ -35,7 +35,7 @@ function stagesOf(name: RecordName, beside: string): readonly Stage[] {
   return [
     { memory: ["memory", "--quick"], idle: ["idle", "--seconds", "120"], "idle-memory": speed("idle-memory") },
     { template: speed("template,small-board") },
-    ...["start", "get-pods", "first-apply", "power-on", "create"].map((row) => ({ [row]: speed(row) })),
+    ...["revision", "start", "get-pods", "first-apply", "power-on", "create"].map((row) => ({ [row]: speed(row) })),
     ...["failover", "board-loss", "rollout"].map((bench) => ({ [bench]: [bench, "--quick"] })),
   ];
 }

@@ -1,4 +1,5 @@
 /** The figures of `speed`, as it prints them and as docs/benchmarks.md shows them. */
+import { lastRelease } from "#test/lab/last-release.ts";
 import { type Figures, medianText, ratioText, table } from "../figures.ts";
 
 /** The aims beside an earlier build are set against this commit. */
@@ -14,6 +15,7 @@ interface Line {
 }
 
 const processorTime = "its processor time";
+const threeSets = `three DaemonSets in ${lastRelease.release}`;
 
 const lines: readonly Line[] = [
   {
@@ -30,6 +32,14 @@ const lines: readonly Line[] = [
     peer: "a large board",
     aim: "1 ×",
   },
+  {
+    figure: "revision",
+    title: "a revision of three services, in stages: the voter's processor time for each board",
+    unit: "ms",
+    peer: threeSets,
+    aim: "1 ×",
+  },
+  { figure: "revision-writes", title: "its replicated writes for each board", unit: "", peer: threeSets, aim: "1 ×" },
   { figure: "start", title: "a voter's start until its API answers", unit: "ms", aim: "0.7 ×" },
   { figure: "start-processor", title: processorTime, unit: "ms" },
   { figure: "get-pods", title: "`bramble get pods`", unit: "ms", peer: "kubectl 1.34", aim: "1.3 ×" },

@@ -1,4 +1,5 @@
 /** This checkout beside an earlier commit, kubectl, Docker and Kubernetes: one table of ratios. */
+
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { makeBuild } from "#test/lab/lab-builds.ts";
 import type { BenchRun } from "../bench-run.ts";
@@ -8,6 +9,7 @@ import { firstApply } from "./first-apply.ts";
 import { getPods } from "./get-pods.ts";
 import { idleMemory } from "./idle-memory.ts";
 import { powerOn } from "./power-on.ts";
+import { revision } from "./revision.ts";
 import { speedTable } from "./speed-table.ts";
 import { start } from "./start.ts";
 import { template } from "./template.ts";
@@ -19,6 +21,7 @@ interface Part {
 
 const parts: readonly Part[] = [
   { rows: ["template", "small-board"], measure: template },
+  { rows: ["revision"], measure: revision },
   { rows: ["start"], measure: start },
   { rows: ["get-pods"], measure: getPods },
   { rows: ["first-apply"], measure: firstApply },
@@ -33,7 +36,7 @@ export async function speed(bench: BenchRun): Promise<void> {
   const chosen = bench.only?.split(",") ?? speedRows;
   const unknown = chosen.find((row) => !speedRows.includes(row));
   if (unknown !== undefined) throw new UsageError(`no row is called '${unknown}': choose from ${speedRows.join(", ")}`);
-  await makeBuild(bench.beside, console.error);
+  if (chosen.some((row) => row !== "revision")) await makeBuild(bench.beside, console.error);
   const figures: Figures = {};
   const report: BenchRun["report"] = (name, figure) => {
     figures[name] = figure;
