@@ -10,6 +10,7 @@ import { holdPurposes } from "./steps/08-hold-purposes.ts";
 import { mainRolloutFailure } from "./steps/09-main-rollout-failure.ts";
 import { boardJobStates } from "./steps/10-board-job-states.ts";
 import { upgradeBoardReasons } from "./steps/11-upgrade-board-reasons.ts";
+import { composeProjects } from "./steps/12-compose-projects.ts";
 
 /** All steps, in the order in which they run. */
 export const steps: readonly MigrationStep[] = [
@@ -23,5 +24,6 @@ export const steps: readonly MigrationStep[] = [
   boardJobStates,
   mainRolloutFailure,
   formApplications,
+  composeProjects,
   holdPurposes,
 ];

@@ -4,9 +4,13 @@ import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { nodeResource } from "#api/kinds/node.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { decodeSnapshotFile, encodeSnapshotFile } from "#apiserver/operations/snapshot-file.ts";
 import { objectsOfNamespace } from "#apiserver/operations/snapshot-objects.ts";
 import { decodeObject, splitStoredLines } from "#apiserver/storage/object-codec.ts";
+import { appliedAnnotation } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { saveTrustedKeys } from "#capabilities/upgrades/linux/trusted-keys.ts";
 import { resetBoard } from "#daemon/commands/reset.ts";
 import { restoreFleet } from "#daemon/commands/restore.ts";
@@ -14,6 +18,8 @@ import { currentFormat, formatFile, formatKey } from "#migrations/contract/forma
 import { type MigratedState, migrateState } from "#migrations/migrate-state.ts";
 import { diskMigration } from "#migrations/migration-part.ts";
 import { FleetDirectory } from "#platform/host/fleet-directory.ts";
+import { declaredFeatures } from "#previous-release/contract/declared-features.ts";
+import type { Loose } from "../support/apiserver/test-api.ts";
 import { askVoter, fixtures, unpackFixture } from "./stored-fleet.ts";
 
 const formats = readdirSync(fixtures).filter((name) => name.startsWith("format-"));
@@ -24,7 +30,10 @@ async function readState({ store }: MigratedState) {
   const { items } = await store.reader.range({ prefix: "/registry/" });
   const objects = items.map(({ value, modRevision }) => {
     const { metadata, ...rest } = decodeObject(value, modRevision);
-    return { ...rest, metadata: { ...metadata, resourceVersion: undefined } };
+    // The migration writes a Project and its services at its own time.
+    const isWritten = rest.kind === "Project" || metadata.annotations?.[appliedAnnotation] !== undefined;
+    const volatile = isWritten && { uid: undefined, creationTimestamp: undefined, managedFields: undefined };
+    return { ...rest, metadata: { ...metadata, ...volatile, resourceVersion: undefined } };
   });
   const stored = [...new Set(items.map(({ value }) => splitStoredLines(value).format))];
   return { objects, formats: stored, record: (await store.reader.get(formatKey))?.value };
@@ -61,7 +70,12 @@ describe.each(formats)("%s", (format) => {
     const before = await askVoter(dataDir, (_, state) => readState(state));
     expect(before).toMatchObject({ formats: [6], record: undefined });
     const after = await migrate(dataDir);
-    expect(after.objects).toEqual(before.objects);
+    const isService = ({ kind, metadata }: ApiObject) =>
+      ["DaemonSet", "Deployment"].includes(kind) && metadata.labels?.[composeProjectLabel] !== undefined;
+    const isOther = (object: ApiObject) => object.kind !== "Project" && !isService(object);
+    expect(after.objects.filter(isOther)).toEqual(before.objects.filter(isOther));
+    const readSpecs = (objects: readonly Loose[]) => objects.filter(isService).map(({ spec }) => spec);
+    expect(readSpecs(after.objects)).toEqual(readSpecs(before.objects));
     expect(after.formats).toEqual([currentFormat]);
     expect(JSON.parse(after.record ?? "")).toEqual({ format: currentFormat, readableSince: 6 });
   });
@@ -86,6 +100,16 @@ describe.each(formats)("%s", (format) => {
     await diskMigration(directory, async () => false).reconcile(undefined, signal);
     expect(await directory.readFormat()).toEqual({ format: currentFormat, readableSince: 6 });
   });
+});
+
+it("the Compose projects of release 0.9.0 get their Projects, once its voter is upgraded", async () => {
+  const dataDir = unpackFixture("format-6", "data.tar.gz");
+  await askVoter(dataDir, (_, { client }) =>
+    client.mergePatchStatus(nodeResource, { name: "b1" }, { status: { declaredFeatures } }),
+  );
+  const projects: Loose[] = (await migrate(dataDir)).objects.filter(({ kind }) => kind === "Project");
+  const listed = projects.map(({ metadata, spec }) => [metadata.name, spec.services.map(({ name }: Loose) => name)]);
+  expect(listed).toContainEqual(["tills", ["db", "till"]]);
 });
 
 it("release 0.9.0 finds the end of the metadata in what this release stores", async () => {

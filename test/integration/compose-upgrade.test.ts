@@ -1,10 +1,12 @@
 /** Compose projects after an upgrade: from stored objects and a status without records, and under another converter. */
 
-import { readFileSync, statSync } from "node:fs";
+import { readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { parseSource } from "#capabilities/sources/linux/parse-source.ts";
 import type { SourceParser } from "#capabilities/sources/linux/source-content.ts";
+import { ApiClient } from "#client/api-client.ts";
+import { composeProjects } from "#migrations/steps/12-compose-projects.ts";
 import { administrator, type Loose } from "#test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
 import { changeFiles, openGitServer } from "#test/support/git-server.ts";
@@ -90,6 +92,28 @@ it("a source leaves the project as it is, also after other changes and under ano
   expect(await isConverted()).toBe(true);
   const { items } = (await fleet.api.get(`${core}/persistentvolumeclaims`)).body;
   expect(items.map(({ metadata }: Loose) => metadata.name)).toEqual(["db", "folder-data"]);
+});
+
+it.each(["removed", "changed"])("a source keeps the Project of the migration until its file is %s", async (what) => {
+  const path = "/apis/bramble.io/v1/namespaces/default/projects/default.shop";
+  const readMarks = async () =>
+    (await fleet.api.get(`${apps}/deployments`)).body.items.map(({ metadata }: Loose) => metadata.annotations);
+  await restoreSource();
+  await fleet.change({ spec: { prune: true } });
+  await fleet.round();
+  await composeProjects.migrateState(new ApiClient(fleet.api.api.asTransport(administrator)));
+  const before = [await readProject(), await readMarks(), (await fleet.api.get(path)).body];
+  changeFiles(fleet.home, { "other.yaml": configMap("other") });
+  expect(await fleet.round()).toMatch(/^Synced: .* 12 objects\. The Compose project shop stays as it was/);
+  expect([await readProject(), await readMarks(), (await fleet.api.get(path)).body]).toEqual(before);
+  if (what === "removed") rmSync(join(fleet.home, "shop"), { recursive: true });
+  else changeFiles(fleet.home, { "shop/compose.yaml": text.replace("image: db", "image: db:2") });
+  expect(await fleet.round()).toMatch(/^Synced: (?!.*stays as)/);
+  const { status, body } = await fleet.api.get(path);
+  expect(status).toBe(what === "removed" ? 404 : 200);
+  expect(body.spec?.services.map(({ digest }: Loose) => digest) ?? []).toEqual(
+    (await readMarks()).map((marks: Loose) => marks["bramble.io/applied"]),
+  );
 });
 
 it("a git source holds the project through other commits, and through a mistake that is taken back", async () => {

@@ -83,13 +83,28 @@ export class Shops {
 
   /** Runs `compose up` with a build's command, and waits until every board runs the version. Another one changes all services. */
   async up({ version = 1, build = ownBuild, timeoutSeconds = 600 } = {}): Promise<void> {
+    writeFileSync(join(this.user.folder, ".env"), `VERSION=${version}\n`);
+    await this.bramble(build, `compose up --wait --wait-timeout=${timeoutSeconds}`);
+    await this.waitForRollouts(timeoutSeconds);
+  }
+
+  /** Runs a build's command in the project's folder. */
+  async bramble(build: string, line: string): Promise<string> {
     const { folder } = this.user;
-    writeFileSync(join(folder, ".env"), `VERSION=${version}\n`);
     const onLaptop = ["env", `--chdir=${folder}`, `HOME=${folder}`, `KUBECONFIG=${this.#lab.kubeconfig}`] as const;
-    const up = ["compose", "up", "--wait", `--wait-timeout=${timeoutSeconds}`];
-    await runLongCommand([...onLaptop, programOf(await makeBuild(build)), ...up]);
+    return runLongCommand([...onLaptop, programOf(await makeBuild(build)), ...line.split(" ")]);
+  }
+
+  async waitForRollouts(timeoutSeconds = 300): Promise<void> {
     for (const service of ["db", "sensor", "till"])
       await this.user.kubectl(`rollout status daemonset/${service} --timeout=${timeoutSeconds}s`);
+  }
+
+  /** Returns what the text, such as `$VERSION`, is in the till of each board. */
+  readVariables(text: string): Promise<string[]> {
+    return Promise.all(
+      this.boards.map(async (board) => (await this.#runIn(board, "till", "sh", "-c", `echo ${text}`)).trim()),
+    );
   }
 
   /** Makes one sale at a board, and tries again until its till acknowledges one. */

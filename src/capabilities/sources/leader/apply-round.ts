@@ -169,7 +169,9 @@ async function applyObject(options: RoundOptions, manifest: FilledManifest, loca
   };
   for (let attempts = 1; ; attempts += 1) {
     let live = await options.objects.find(located);
-    if (isLeftAlone(manifest, live, progress)) {
+    const isHeld = isOfHeldProject(options.held, manifest.object);
+    // A held project's Project may come from a migration, and must be pruned with the project.
+    if (isLeftAlone(manifest, live, progress) || (isHeld && live !== undefined && isProjectObject(live))) {
       if (live === undefined) return;
       progress.uids.add(live.metadata.uid);
       if (live.metadata.annotations?.[sourceAnnotation] === objectKey(options.source)) keep(live);
@@ -181,7 +183,6 @@ async function applyObject(options: RoundOptions, manifest: FilledManifest, loca
       progress.uids.add(live?.metadata.uid);
       return;
     }
-    const isHeld = isOfHeldProject(options.held, manifest.object);
     const wanted = isHeld
       ? planHeldObject(options.held, manifest.object, live, hasApplied(options.source, ref))
       : manifest.object;

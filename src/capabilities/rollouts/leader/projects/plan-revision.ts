@@ -26,6 +26,7 @@ import {
   type RevisionRecord,
   type ServiceVersion,
 } from "../../contract/projects/revisions.ts";
+import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { ProjectGroup } from "./project-group.ts";
 
 /** A revision that may not exist yet. */
@@ -231,4 +232,28 @@ export function planAdoptions({ project, members, pods }: ProjectGroup): Adoptio
       pins: same.flatMap((each) => each.pins),
     }))
     .sort((one, other) => countFree(one) - countFree(other));
+}
+
+/**
+ * Returns the first state of a Project whose services had their own, so that a version which has proved itself is not tried
+ * and undone again. Undefined if no board runs their good versions together.
+ */
+export function planAdoptedStatus(
+  group: ProjectGroup,
+  statuses: ReadonlyMap<string, RolloutStatus>,
+): RolloutStatus | undefined {
+  const isGood = ({ name, version }: ServiceVersion) => !statuses.has(name) || statuses.get(name)?.good === version;
+  const good = group.revisions.find(({ template }) => listGlobalServices(template).every(isGood));
+  if (good === undefined) return undefined;
+  const { version, number } = good;
+  const late = Array.from(statuses.values()).flatMap(
+    (own) => own.failures?.filter((each) => each.version === own.good) ?? [],
+  );
+  // A board that has gone back stays on what it runs.
+  const failures = Array.from(Map.groupBy(late, ({ member }) => member)).flatMap(([board, [failure]]) => {
+    const pod = group.pods.find((each) => boardOfPod(each) === board);
+    const returnsTo = pod && projectVersionOf(pod);
+    return failure && returnsTo !== version ? { ...failure, version, revision: number, returnsTo } : [];
+  });
+  return { version, attempt: 1, phase: "Complete", good: version, failures };
 }

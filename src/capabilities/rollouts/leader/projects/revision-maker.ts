@@ -30,6 +30,7 @@ import { type RolloutStatus, rolloutStateResource } from "../../contract/rollout
 import { valuesRecord } from "../../contract/values/stamped-copies.ts";
 import { annotateObject, patchMetadata, updateObject } from "../cached-writes.ts";
 import type { RolloutTools } from "../stages/rollout-driver.ts";
+import { StateWriter } from "../stages/state-writer.ts";
 import { pinCopyManager } from "../steered-services.ts";
 import type { StampedWorkload, StamperResult } from "../values/stamped/values-stamper.ts";
 import {
@@ -43,6 +44,7 @@ import {
   isUnlabelled,
   listAppliedMembers,
   listSurplusRevisions,
+  planAdoptedStatus,
   planAdoptions,
   readCandidate,
 } from "./plan-revision.ts";
@@ -74,9 +76,8 @@ export class RevisionMaker {
   async adopt(group: ProjectGroup, signal: AbortSignal): Promise<Progress> {
     const { context } = this.#tools;
     const { project } = group;
-    if (await this.#adoptRecords(group, signal)) return "written";
     const adoptions = project.spec.current === undefined || group.pods.some(isUnlabelled) ? planAdoptions(group) : [];
-    if (adoptions.length === 0) return undefined;
+    if (adoptions.length === 0) return this.#adoptStates(group, signal);
     const { applied, replicated, services: appliedServices } = this.#readCandidate(group);
     const pins = new Map(readBoardPins(project));
     const adopted = [];
@@ -97,7 +98,9 @@ export class RevisionMaker {
       for (const [board, pin] of own) pins.getOrInsert(board, { ...pin, version: revision.version });
     }
     const usual = adopted.at(-1)?.revision;
-    if (project.spec.current === undefined && usual !== undefined) {
+    // A leader without Projects may have rolled out another apply since. The boards must not return to the one before.
+    const isOutdated = !this.#isApplied(group) && group.pods.filter(isUnlabelled).length > group.pods.length / 2;
+    if ((project.spec.current === undefined || isOutdated) && usual !== undefined) {
       const text = formatBoardPins(pins);
       const annotations = { ...project.metadata.annotations, ...(text !== undefined && { [pinnedBoards.key]: text }) };
       const spec = { ...project.spec, current: describeCurrent(group, usual) };
@@ -191,20 +194,27 @@ export class RevisionMaker {
       await context.client.remove(controllerRevisionResource, object, {}, signal);
   }
 
-  /** Moves the record of each DaemonSet's values out of its own RolloutState, and deletes that. Returns whether there was one. */
-  async #adoptRecords({ members }: ProjectGroup, signal: AbortSignal): Promise<boolean> {
+  /** Replaces the DaemonSets' own RolloutStates. The records of their values move first, because the Project's state permits turns. */
+  async #adoptStates(group: ProjectGroup, signal: AbortSignal): Promise<Progress> {
     const { context, rollouts } = this.#tools;
-    for (const set of members.values()) {
+    const own = Array.from(group.members.values()).flatMap((set) => {
       const state = rollouts.findState(set);
-      if (state === undefined || controllerOf(state)?.uid !== set.metadata.uid) continue;
+      return state !== undefined && controllerOf(state)?.uid === set.metadata.uid ? { set, state } : [];
+    });
+    if (own.length === 0) return undefined;
+    for (const { set, state } of own) {
       const record = state.metadata.annotations?.[valuesRecord.key];
       if (record !== undefined)
         await annotateObject(context, daemonSetResource, set, { [valuesRecord.key]: record }, signal);
+    }
+    const status = planAdoptedStatus(group, new Map(own.map(({ set, state }) => [set.metadata.name, state.status])));
+    if (status !== undefined && rollouts.findState(group.project) === undefined)
+      await new StateWriter(context).write(group.project, undefined, status, signal);
+    for (const { state } of own) {
       await context.client.remove(rolloutStateResource, state, {}, signal);
       await waitForDeletion(context.informers.for(rolloutStateResource), objectKey(state), state.metadata.uid, signal);
-      return true;
     }
-    return false;
+    return "written";
   }
 
   #isApplied(group: ProjectGroup): boolean {
