@@ -11,6 +11,7 @@ import { mainRolloutFailure } from "./steps/09-main-rollout-failure.ts";
 import { boardJobStates } from "./steps/10-board-job-states.ts";
 import { upgradeBoardReasons } from "./steps/11-upgrade-board-reasons.ts";
 import { composeProjects } from "./steps/12-compose-projects.ts";
+import { keptFiles } from "./steps/13-kept-files.ts";
 
 /** All steps, in the order in which they run. */
 export const steps: readonly MigrationStep[] = [
@@ -26,4 +27,5 @@ export const steps: readonly MigrationStep[] = [
   formApplications,
   composeProjects,
   holdPurposes,
+  keptFiles,
 ];

@@ -265,9 +265,9 @@ describe("the form for an image", { timeout: 300_000 }, () => {
     await waitForPreview("will be created");
     await deploy("meter");
     const name = "default.meter-compose-file";
-    const plant = (version: "present" | "previous", path: string) => {
+    const plant = (path: string) => {
       const file = `name: meter\nservices:\n  meter:\n    image: meter:1\n    devices: ["${path}:${path}"]\n`;
-      const data = encodeKeptFiles(version, { "compose.yaml": file });
+      const data = encodeKeptFiles({ "compose.yaml": file });
       return fixture.https.fleet.send(
         "PATCH",
         `${core}/default/secrets/${name}`,
@@ -278,7 +278,7 @@ describe("the form for an image", { timeout: 300_000 }, () => {
     const listDevices = async () =>
       (await read("/apis/bramble.io/v1/devices")).body.items.map(({ spec }: Loose) => spec.path).join(" ");
 
-    await plant("present", "/dev/ttyS1");
+    await plant("/dev/ttyS1");
     await edit("meter");
     await field("Image").fill("meter:2");
     await waitForPreview("gives the namespace's pods /dev/ttyS1 on every board");
@@ -288,7 +288,7 @@ describe("the form for an image", { timeout: 300_000 }, () => {
     await save("meter");
     expect(await listDevices()).toContain("/dev/ttyS1");
 
-    await plant("present", "/dev/ttyS2");
+    await plant("/dev/ttyS2");
     await page.goto(`${fixture.url}#/apply/default/secrets/${name}`);
     await page.getByText("/dev/ttyS2").waitFor();
     await button("Apply").click();

@@ -1,9 +1,12 @@
 /** An application's whole life on its page, and Edit and Delete of other objects. They share the caller's fleet. */
+
 import { appendFile } from "node:fs/promises";
 import type { Page } from "playwright-core";
 import { afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { hasStopOrder } from "#api/rules/container-order.ts";
+import { templateVersion } from "#api/rules/deployment/template-text.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { podProjectLabel } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { makeDeployment } from "#test/support/client/objects.ts";
 import { sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import { encodeKeptFiles } from "#test/support/kept-files.ts";
@@ -23,6 +26,7 @@ type Stage = () => { readonly page: Page; readonly fixture: FixtureFleet };
 const core = "/api/v1/namespaces/default";
 const apps = "/apis/apps/v1/namespaces/default";
 const network = "/apis/networking.k8s.io/v1/namespaces/default";
+const handbookProject = "/apis/bramble.io/v1/namespaces/default/projects/default.handbook";
 const patiently = { timeout: 20_000 };
 
 function openTools(stage: Stage) {
@@ -37,8 +41,9 @@ function openTools(stage: Stage) {
   };
 }
 
-function isOfHandbook({ metadata: { name, labels, deletionTimestamp } }: PlainObject): boolean {
-  return deletionTimestamp === undefined && JSON.stringify([name, labels]).includes("handbook");
+/** This fleet has no garbage collector, which takes the objects that have an owner. */
+function isOfHandbook({ metadata: { name, labels, deletionTimestamp, ownerReferences } }: PlainObject): boolean {
+  return (deletionTimestamp ?? ownerReferences) === undefined && JSON.stringify([name, labels]).includes("handbook");
 }
 
 export function applicationLifeTests(stage: Stage): void {
@@ -46,9 +51,33 @@ export function applicationLifeTests(stage: Stage): void {
   const readServices = () => Promise.all(handbookServices.map((name) => read(`${apps}/deployments/${name}`)));
   const readSpecs = async () => (await readServices()).map(({ spec }) => spec);
   const readStopped = async () => (await readServices()).map(hasStopOrder);
+  /** Does the work of the leader, which this fleet lacks. */
+  const addRevision = async (revision: number) => {
+    const { fixture } = stage();
+    const { apiVersion, kind, metadata, spec } = await read(handbookProject);
+    const { current: _, ...applied } = spec;
+    const replicated = (await readServices()).map((each) => ({
+      name: each.metadata.name,
+      version: templateVersion(each.spec.template),
+    }));
+    const template = { spec: { containers: [] } };
+    const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true }];
+    await fixture.create(`${apps}/controllerrevisions`, {
+      metadata: { name: `handbook-${revision}`, labels: { [podProjectLabel]: metadata.name }, ownerReferences },
+      revision,
+      data: { spec: { template }, applied, replicated },
+    });
+    const patch = { spec: { current: { revision, template } } };
+    await fixture.https.fleet.send("PATCH", handbookProject, patch, "application/merge-patch+json");
+  };
   const listRemains = async () => {
     const kinds = ["services", "secrets", "configmaps", "persistentvolumeclaims"].map((each) => `${core}/${each}`);
-    const paths = [`${apps}/deployments`, `${network}/networkpolicies`, ...kinds];
+    const paths = [
+      handbookProject.replace(/\/[^/]+$/, ""),
+      `${apps}/deployments`,
+      `${network}/networkpolicies`,
+      ...kinds,
+    ];
     const lists = await Promise.all(paths.map((path) => read(path)));
     return lists.flatMap(({ kind, items }): string[] =>
       items.filter(isOfHandbook).map(() => kind.replace(/List$/, "")),
@@ -156,20 +185,24 @@ export function applicationLifeTests(stage: Stage): void {
     });
 
     it("returns to its previous file", async () => {
+      await addRevision(1);
       await applyHandbook(stage().fixture, "articles:2");
+      await addRevision(2);
       await button("Undo the last change").click();
       await dialog().getByRole("list", { name: "Changes" }).getByText("articles").first().waitFor();
       await answer("Undo");
       await expect
         .poll(async () => (await readSpecs())[0].template.spec.containers[0].image, patiently)
         .toBe("articles:1");
-      await stage().page.getByText("handbook returns to its earlier settings.").waitFor();
+      await stage().page.getByText("handbook returns to revision 1.").waitFor();
     });
 
     it("shows before an undo what a user's previous file would gain", async () => {
       const services = { articles: { image: "articles:1", devices: ["/dev/ttyS0:/dev/ttyS0"] } };
-      const data = encodeKeptFiles("previous", { "compose.yaml": JSON.stringify({ name: "handbook", services }) });
-      const path = `${core}/secrets/default.handbook-compose-file`;
+      const data = encodeKeptFiles({ "compose.yaml": JSON.stringify({ name: "handbook", services }) });
+      // No leader has taken up the last undo, so the next one returns to revision 2.
+      const { applied } = (await read(`${apps}/controllerrevisions/handbook-2`)).data;
+      const path = `${core}/secrets/${applied.files}`;
       await stage().fixture.https.fleet.send("PATCH", path, { data }, "application/merge-patch+json");
       await button("Undo the last change").click();
       await dialog().getByText("gives the namespace's pods /dev/ttyS0 on every board").waitFor();

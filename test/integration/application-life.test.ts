@@ -80,6 +80,7 @@ async function readKeptFile(): Promise<string> {
 
 it("stops, starts and restarts a project, and deletes it with its namespace", async () => {
   await run(`compose -f ${home} up`);
+  expect((await bramble("rollout undo app/shop")).err).toContain("has no earlier version");
   const before = await listNames("pods -n shop");
   await run("suspend app/shop");
   expect((await run("compose -p shop ps -a")).match(/ Exited /g)).toHaveLength(2);
@@ -90,7 +91,6 @@ it("stops, starts and restarts a project, and deletes it with its namespace", as
   await run("rollout restart app/shop");
   await run("rollout status app/shop --watch=false");
   expect((await listNames("pods -n shop")).filter((pod) => !before.includes(pod))).toHaveLength(2);
-  expect((await bramble("rollout undo app/shop")).err).toContain("has no earlier version");
 
   const unasked = await bramble("delete app shop");
   expect(unasked.out).toMatch(
@@ -101,7 +101,7 @@ it("stops, starts and restarts a project, and deletes it with its namespace", as
   expect(await run("delete app shop", { ask: async (question) => !question.includes("trash") })).toContain(
     "Its data stays in the claims db.",
   );
-  const kinds = "deployments,pods,services,secrets,networkpolicies";
+  const kinds = "projects,deployments,pods,services,secrets,networkpolicies";
   expect(await listNames(`${kinds} -n shop`)).toEqual([]);
   expect(await listNames("claims -n shop")).toContain("persistentvolumeclaim/db");
   expect(await bramble("delete app shop --yes --data trash")).toMatchObject({
@@ -119,7 +119,6 @@ it("undoes an edit with its file, and leaves the other service as it is", async 
     editing((file) => file.replace("web:1", "web:2").replace("8080:80", "9090:80")),
   );
   expect(await readImage("web")).toBe("web:2");
-  await run("rollout restart app/shop");
   await run("compose -p shop stop db");
   expect(await run("rollout undo app/shop")).toContain("web: image web:2 -> web:1\n");
   expect(await readImage("web")).toBe("web:1");
@@ -128,7 +127,9 @@ it("undoes an edit with its file, and leaves the other service as it is", async 
   expect(await readKeptFile()).toBe(text);
 
   await run("set image deployment/db db=db:2 -n shop");
-  expect(await run("rollout undo app/shop")).toBe("db: image db:2 -> db:1\napplication/shop rolled back\n");
+  expect(await run("rollout undo app/shop")).toBe(
+    "db: image db:2 -> db:1\napplication/shop rolled back to revision 1\n",
+  );
   expect([await readImage("web"), await readImage("db")]).toEqual(["web:1", "db:1"]);
 
   const toThird = editing((file) => file.replace("db:1", "db:3"));

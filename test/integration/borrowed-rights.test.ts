@@ -107,6 +107,7 @@ async function apply(files: ProjectTexts, person: Person = {}, namespace = "team
   const { code, printed } = await bramble(`apply -n ${namespace} -f ${home}`, person);
   for (const name of Object.keys(files)) rmSync(join(home, name));
   expect(code, printed).toBe(0);
+  await namespaces.fleet.pass(500);
 }
 
 async function startFleet(): Promise<void> {
@@ -120,8 +121,25 @@ async function startFleet(): Promise<void> {
   await apply(writeProject([], "notes:2"), { isUser: true });
 }
 
-const plant = (version: "present" | "previous", files: ProjectTexts) =>
-  namespaces.team.patch("Secret", keptSecret, { data: encodeKeptFiles(version, files) });
+/** Writes the files into the Secret that an edit or an undo reads. For an undo, the user first makes two revisions. */
+async function plant(version: "present" | "previous", files: ProjectTexts): Promise<void> {
+  const { team, fleet } = namespaces;
+  const applyHarmless = async (names: readonly string[], image: string) => {
+    const services = Object.fromEntries(names.map((name) => [name, { image }]));
+    changeFiles(home, { "compose.yaml": JSON.stringify({ name: "notes", services }) });
+    await bramble(`apply -n team -f ${home} --force-conflicts`, { isUser: true });
+    rmSync(join(home, "compose.yaml"));
+    await fleet.pass(500);
+    return (await team.find("Project", "team.notes"))?.spec.files;
+  };
+  let name = keptSecret;
+  if (version === "previous") {
+    const { services } = JSON.parse(files["hidden.yaml"] ?? files["compose.yaml"] ?? "");
+    name = await applyHarmless(Object.keys(services), `earlier:${fleet.test.clock.nowMs()}`);
+    await applyHarmless(["notes"], `later:${fleet.test.clock.nowMs()}`);
+  }
+  await team.patch("Secret", name, { data: encodeKeptFiles(files) });
+}
 
 /** Lists what the namespace `team` has that its user could not have taken. */
 async function listGains(): Promise<Reach[]> {
@@ -207,8 +225,12 @@ describe("kept files", () => {
     await apply(writeProject(allReaches));
     await apply(writeProject([]));
     await apply(writeProject([]));
-    for (const gains of [allReaches, [], allReaches]) {
-      expect(await bramble("rollout undo app/notes -n team")).toMatchObject({ code: 0 });
+    for (const [revision, gains] of [
+      [2, allReaches],
+      [3, []],
+      [2, allReaches],
+    ] as const) {
+      expect(await bramble(`rollout undo app/notes -n team --to-revision ${revision}`)).toMatchObject({ code: 0 });
       expect((await listGains()).filter((each) => each !== "key")).toEqual(gains.filter((each) => each !== "key"));
     }
   });
@@ -236,9 +258,11 @@ describe("kept files", () => {
     });
     await apply(other("first"));
     await bramble("delete app first -n team --yes");
+    await namespaces.fleet.pass(1_000);
     await apply(other("second"));
     const { annotations } = (await namespaces.shop.find("Namespace", "team")).metadata;
-    expect(Object.keys(JSON.parse(annotations["bramble.io/trusted-files"]))).toEqual(["team.second-compose-file"]);
+    const names = Object.keys(JSON.parse(annotations["bramble.io/trusted-files"]));
+    expect(names).toEqual(["team.second-compose-file", expect.stringMatching(/^team.second-compose-file-/)]);
   });
 });
 

@@ -133,10 +133,11 @@ it("works for a user of one namespace, and down deletes only the volumes that Do
   expect(await run(`-f ${home} ps --services`)).toBe("my-db\nweb\n");
   expect(await run("ls -q")).toBe("shop\n");
   const again = await compose(`-f ${home} up`);
-  expect(again.out).toContain("deployment.apps/web unchanged");
+  expect(again.out).toBe("probe added\nshop is now at revision 2\n");
   expect(again.err).not.toContain("may not list");
   expect(await run(`-f ${home} down`)).toContain("The data stays in these claims of default: db, folder-data, shared");
   expect(await listPods()).toEqual([]);
+  await fleet.pass(500);
   expect(await listNames(`${core}/secrets`)).toEqual(["by-hand"]);
   expect((await listNames(`${core}/services`)).filter((name) => name !== "kubernetes")).toEqual([]);
   await run("-p shop down -v");
@@ -230,7 +231,8 @@ it("stops a one-shot service, and runs it again as a Job that the next apply can
   await fleet.pass(2_000);
   expect((await listPods()).map(({ metadata }) => metadata.uid === first?.metadata.uid)).toEqual([false]);
   changeFiles(home, job("seed:2"));
-  expect(await run(`-f ${home} up`)).toMatch(/job.batch\/seed-\w+ pruned/);
+  expect(await run(`-f ${home} up`)).toMatch(/^seed changed\n/);
+  expect(await listNames("/apis/batch/v1/jobs")).toHaveLength(1);
 });
 
 it("keeps what the dashboard needs to convert the file again", async () => {

@@ -61,16 +61,16 @@ it("compose up sends no file to a namespace whose user says that it was applied 
 it("compose up follows a project into a user's namespace if the administrator agrees", async () => {
   expect((await run(`compose -f ${home} up -n team`)).code).toBe(0);
   const { code, out } = await run(`compose -f ${home} up`, { ask: async () => true });
-  expect([code, out]).toEqual([0, expect.stringContaining("deployment.apps/web unchanged")]);
+  expect([code, out]).toEqual([0, expect.stringContaining("shop stays at revision 1")]);
 });
 
 it("compose up asks nothing for a namespace without Pod Security, nor of the namespace's own user", async () => {
   await namespaces.shop.create("Namespace", "apps");
   expect((await run(`compose -f ${home} up -n apps`)).code).toBe(0);
-  expect((await run(`compose -f ${home} up`)).out).toContain("deployment.apps/web unchanged");
+  expect((await run(`compose -f ${home} up`)).out).toContain("shop stays at revision 1");
   const api = accountTransport(namespaces.fleet.test.api, { namespace: "team", name: "user" });
   expect((await run(`compose -f ${home} up -n team`, { api })).code).toBe(0);
-  expect((await run(`compose -f ${home} up`, { api })).out).toContain("deployment.apps/web unchanged");
+  expect((await run(`compose -f ${home} up`, { api })).out).toContain("shop stays at revision 1");
 });
 
 it.each(["compose -p shop down", "delete app/shop --yes"])(

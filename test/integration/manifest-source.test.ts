@@ -396,7 +396,7 @@ describe("a Compose file", () => {
   it("is applied with the files that it names, and its notes are shown", async () => {
     const others = { "shop/.env": "TAG=1", "shop/site/a/settings.yaml": "a: 1", "shop/map.yaml": configMap("beside") };
     const said = await save({ "shop/compose.yaml": project("  db: {image: db}"), ...others });
-    expect(said).toMatch(/^Synced: .* 10 objects\. .*shop\/compose.yaml:5: cgroup_parent has no effect/);
+    expect(said).toMatch(/^Synced: .* 11 objects\. .*shop\/compose.yaml:5: cgroup_parent has no effect/);
     expect(Object.values((await fleet.api.get(`${core}/secrets/web-site`)).body.data)).toEqual([btoa("a: 1")]);
     await save({ "shop/.env": "TAG=2" });
     expect((await container()).image).toBe("web:2");
@@ -520,5 +520,63 @@ describe("Compose projects in one source", () => {
     );
     expect(await places()).toEqual({ wiki: "folder-data" });
     expect((await fleet.api.get(`${apps}/deployments/wiki`)).body.metadata.generation).toBe(1);
+  });
+});
+
+describe("a Compose project with global services", () => {
+  const project = "/apis/bramble.io/v1/namespaces/default/projects/default.shop";
+  const sets = "/apis/apps/v1/namespaces/default/daemonsets";
+  const get = async (path: string) => (await fleet.api.get(path)).body;
+  const saveShop = (images: Record<string, string>) => {
+    const services = Object.entries(images).map(([name, image]) => [name, { image, deploy: { mode: "global" } }]);
+    return save({
+      "compose.yaml": JSON.stringify({ name: "shop", services: Object.fromEntries(services) }),
+      "a.yaml": configMap("a"),
+    });
+  };
+
+  beforeEach(async () => {
+    // A project stays in the namespace in which it has objects.
+    const metadata = { name: "old", labels: { "bramble.io/compose-project": "default.shop" } };
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+    await fleet.create(`${core}/persistentvolumeclaims`, { metadata, spec });
+    expect(await saveShop({ db: "v1", till: "v1" })).toMatch(/^Synced/);
+  });
+
+  it("leaves a removed service to its Project, and writes that only when a service changes", async () => {
+    await saveShop({ till: "v1" });
+    const before = await get(project);
+    expect(before.spec).toMatchObject({ services: [{ name: "till" }], description: expect.stringMatching(/^\w+$/) });
+    expect(await save({ "b.yaml": configMap("b") })).toMatch(/^Synced/);
+    expect(await get(project)).toEqual(before);
+    for (const path of [`${sets}/db`, `${core}/services/db-address`])
+      expect((await get(path)).metadata.ownerReferences).toMatchObject([{ kind: "Project", controller: true }]);
+  });
+
+  it("is not applied again after the fleet's rollback, until a service changes", async () => {
+    const good = { project: await get(project), till: await get(`${sets}/till`) };
+    await saveShop({ till: "v2" });
+    const leader = { user: "system:bramble-controller", groups: ["system:masters"] };
+    const putBack = async (path: string, { spec, metadata }: Loose, added: object) => {
+      const live = await get(path);
+      const annotations = { ...live.metadata.annotations, ...added };
+      const body = {
+        ...live,
+        spec,
+        metadata: { ...live.metadata, annotations, ownerReferences: metadata.ownerReferences },
+      };
+      await fleet.api.api.request({ method: "PUT", path, body }, leader);
+    };
+    await putBack(`${sets}/till`, good.till, {
+      "bramble.io/applied": good.till.metadata.annotations["bramble.io/applied"],
+    });
+    await putBack(project, good.project, { [undoneAnnotation]: "the last update was undone" });
+    await fleet.api.send("PATCH", `${sets}/db`, { metadata: { ownerReferences: null } }, mergePatch);
+    expect(await fleet.round()).toMatch(/^Undone: .* Project default.shop: the last update was undone/);
+    expect((await get(`${sets}/till`)).spec).toEqual(good.till.spec);
+    expect((await get(`${sets}/db`)).metadata.ownerReferences).toBeUndefined();
+    expect(await saveShop({ till: "v3" })).toMatch(/^Synced/);
+    expect((await get(project)).metadata.annotations[undoneAnnotation]).toBeUndefined();
+    expect((await get(`${sets}/db`)).metadata.ownerReferences).toHaveLength(1);
   });
 });

@@ -6,7 +6,7 @@ export type ProjectTexts = Readonly<Record<string, string>>;
 const encode = (text: string) => Buffer.from(text).toString("base64");
 
 /** Returns the keys of the Secret's `data` for one version of the files. */
-export function encodeKeptFiles(version: "present" | "previous", texts: ProjectTexts): Record<string, string> {
+export function encodeKeptFiles(texts: ProjectTexts): Record<string, string> {
   const { "compose.yaml": main = "", ...others } = texts;
   const byPath = <T>(files: ProjectTexts, describe: (text: string) => T) =>
     Object.fromEntries(Object.entries(files).map(([name, text]) => [`/project/${name}`, describe(text)]));
@@ -19,6 +19,5 @@ export function encodeKeptFiles(version: "present" | "previous", texts: ProjectT
     lists: {},
     contents: byPath(others, encode),
   };
-  const prefix = version === "previous" ? "previous-" : "";
-  return { [`${prefix}compose.yaml`]: encode(main), [`${prefix}inputs.json`]: encode(JSON.stringify(inputs)) };
+  return { "compose.yaml": encode(main), "inputs.json": encode(JSON.stringify(inputs)) };
 }

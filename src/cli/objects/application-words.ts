@@ -32,7 +32,8 @@ export interface ApplicationCommands {
   edit(named: NamedApplications, editor: Pick<CliActions, "runEditor">): Promise<void>;
   restart(named: NamedApplications): Promise<void>;
   setStopped(named: NamedApplications, isStopped: boolean): Promise<void>;
-  undo(named: NamedApplications): Promise<void>;
+  /** `toRevision` is 0 for the previous one. */
+  undo(named: NamedApplications, toRevision: number): Promise<void>;
   backUp(named: NamedApplications, schedule: string | undefined): Promise<void>;
   listData(named: NamedApplications): Promise<readonly ApplicationData[]>;
   /** Lists the workloads that have rollouts. */

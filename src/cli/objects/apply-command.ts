@@ -23,7 +23,11 @@ export interface ApplyFlags extends PruneFlags {
   readonly dryRun: boolean;
   readonly forceConflicts: boolean;
   readonly output?: OutputForm;
+  /** Takes the place of the line that each object gets. `before` is undefined for a new or pruned one. */
+  readonly report?: (object: PlainObject, outcome: Outcome, before?: PlainObject) => void;
 }
+
+export type Outcome = "created" | "configured" | "unchanged" | "pruned";
 
 export interface Applied {
   readonly kind: ServedKind;
@@ -46,7 +50,7 @@ async function applyObjects(session: ObjectSession, batch: Batch, flags: ApplyFl
   const isDocument = flags.output === "json" || flags.output === "yaml";
   const tell = (shown: string, what: string) => {
     const words = flags.output === "name" ? shown : `${shown} ${what}${flags.dryRun ? " (server dry run)" : ""}`;
-    if (!isDocument) session.io.out(`${words}\n`);
+    if (!isDocument && flags.report === undefined) session.io.out(`${words}\n`);
   };
   const applied: Applied[] = [];
   let hasDefinedKinds = false;
@@ -58,7 +62,9 @@ async function applyObjects(session: ObjectSession, batch: Batch, flags: ApplyFl
     await batch.beforeObject?.(manifest);
     const each = await applyManifest(session, manifest, applied, flags);
     applied.push(each);
-    tell(each.shown, describeOutcome(each, flags.dryRun));
+    const outcome = describeOutcome(each, flags.dryRun);
+    tell(each.shown, outcome);
+    flags.report?.(each.after, outcome, each.before);
   }
   const objects = applied.map(({ after }) => after);
   if (isDocument) session.io.verbatim.out(formatObjects(objects, flags.output, objects.length === 1));
@@ -67,6 +73,7 @@ async function applyObjects(session: ObjectSession, batch: Batch, flags: ApplyFl
     const path = session.pathOf({ kind: session.kinds.kindOfObject(live.apiVersion, live.kind), name }, namespace);
     await deleteObject(session.request, live, { path, isDryRun: flags.dryRun });
     tell(formatPlainName(live), "pruned");
+    flags.report?.(live, "pruned");
   }
   return applied;
 }
@@ -127,7 +134,7 @@ function isNamespace({ apiVersion, kind, metadata }: PlainObject, name: string |
   return apiVersion === "v1" && kind === "Namespace" && metadata.name === name;
 }
 
-function describeOutcome({ before, after }: Applied, isDryRun: boolean): string {
+function describeOutcome({ before, after }: Applied, isDryRun: boolean): Outcome {
   if (before === undefined) return "created";
   // A dry run never changes the resourceVersion, so a different one means that another client wrote the object.
   const isSameVersion = before.metadata.resourceVersion === after.metadata.resourceVersion;

@@ -42,6 +42,11 @@ export class ObjectSession {
     return new ObjectSession(this.fleet, this.kinds, this.io, namespace);
   }
 
+  /** Returns the same session, with another destination for its steps and warnings. */
+  withErrorOutput(err: (text: string) => void): ObjectSession {
+    return new ObjectSession(this.fleet, this.kinds, { ...this.io, err }, this.namespace);
+  }
+
   get api(): ApiTransport {
     return this.fleet.api;
   }

@@ -2,6 +2,7 @@
  * Makes a Compose project of each application that the form of release 0.7.0 has made. Only metadata changes, so pods and
  * volumes stay. The application's next edit applies the file. One that the form cannot show remains plain objects.
  */
+
 import { z } from "zod";
 import { apiPath, pathOfObject } from "#api/api-path.ts";
 import { applyManager } from "#api/requests/apply-object.ts";
@@ -15,7 +16,8 @@ import { ignoreStatus, type SendRequest } from "#api/send-request.ts";
 import { appNameLabel, projectLabel } from "#capabilities/compose/contract/annotations.ts";
 import { openProject } from "#capabilities/compose/contract/apply/apply-project.ts";
 import { toProjectKey } from "#capabilities/compose/contract/convert/conversion.ts";
-import { keepProject, readKeptProject } from "#capabilities/compose/contract/kept-project.ts";
+import { keepProject } from "#capabilities/compose/contract/kept-files.ts";
+import { readKeptProject } from "#capabilities/compose/contract/kept-project.ts";
 import { ComposeError } from "#capabilities/compose/contract/notes.ts";
 import { filesInMemory } from "#capabilities/compose/contract/project-files.ts";
 import { pastedFile } from "#capabilities/compose/contract/same-name.ts";

@@ -116,12 +116,12 @@ function isWorkload({ kind }: PlainObject): boolean {
 
 /**
  * Whether a controller has made the object for one of the others, and deletes it with that: a ReplicaSet, a CronJob's Job.
- * A claim that outlasts its pod is data, whoever owns it.
+ * A claim that outlasts its pod is data, whoever owns it. A service that its Project owns still runs on some boards.
  */
 function isMadeByAnother({ kind, metadata }: PlainObject, all: readonly PlainObject[]): boolean {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
   if (kind === "PersistentVolumeClaim" && owner?.kind !== "Pod") return false;
-  return owner !== undefined && all.some((other) => other.metadata.uid === owner.uid);
+  return owner !== undefined && owner.kind !== "Project" && all.some((other) => other.metadata.uid === owner.uid);
 }
 
 /** Whether the object serves any pod of its namespace, so that a reference to it does not make it an application's. */

@@ -2,14 +2,18 @@
 
 import { ApiError } from "#api/api-error.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import { digestTemplate } from "#api/rules/template-essence.ts";
 import { hasStatus, httpStatus } from "#api/send-request.ts";
 import { nameKeptSecret } from "#capabilities/compose/contract/annotations.ts";
 import { applyProject, openProject } from "#capabilities/compose/contract/apply/apply-project.ts";
-import { digestAppliedTemplate, findAppliedDigest } from "#capabilities/compose/contract/kept-history.ts";
 import { readKeptProject } from "#capabilities/compose/contract/kept-project.ts";
 import { ComposeError, formatNote } from "#capabilities/compose/contract/notes.ts";
 import { pastedFile } from "#capabilities/compose/contract/same-name.ts";
+import { isEntryOf, isProjectObject } from "#capabilities/compose/contract/seal-project.ts";
 import { readTrust } from "#capabilities/compose/contract/trusted-files.ts";
+import { readAppliedDigest } from "#capabilities/rollouts/contract/projects/membership.ts";
+import type { ProjectService } from "#capabilities/rollouts/contract/projects/project.ts";
+import { stampAnnotation } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
 import type { CliActions } from "#cli/cli-actions.ts";
 import type { NamedApplications } from "#cli/objects/application-words.ts";
 import { editTarget } from "#cli/objects/edit/edit-command.ts";
@@ -22,6 +26,7 @@ import { refuseOwned } from "../contract/owner.ts";
 import type { ReadApplication } from "../contract/read-application.ts";
 import { requireWorkloads } from "../contract/steer.ts";
 import { findTemplate } from "../contract/undo-revision.ts";
+import { readProjectHistory } from "../contract/undo-target.ts";
 import { confirm, confirmBorrowedRights, printWarnings, readNamed } from "./named-applications.ts";
 import { type ReadAgeKeys, unlockInputs } from "./unlock-inputs.ts";
 
@@ -44,10 +49,11 @@ export async function editApplication(
     // Refuse a project whose other files are missing before the user has typed anything.
     const { file } = readKeptInputs(secret).options;
     const original = textOfBytes(readKeptProject(secret)?.main ?? new Uint8Array());
+    const laterChanges = await listLaterChanges(session, application);
     await editText(editor, {
       fileName: "compose.yaml",
       original,
-      addNotes: (text, mistakes) => addNotes(text, [...listLaterChanges(application, secret), ...mistakes]),
+      addNotes: (text, mistakes) => addNotes(text, [...laterChanges, ...mistakes]),
       removeNotes: (text) => text.replaceAll(new RegExp(`^${notePrefix}.*\r?\n?`, "gm"), ""),
       isMistake: (error) =>
         error instanceof ComposeError || (error instanceof ApiError && [400, 422].includes(error.code)),
@@ -68,13 +74,23 @@ function addNotes(text: string, notes: readonly string[]): string {
   return notes.length === 0 ? text : `${text.trimEnd()}\n${notes.join("\n").replaceAll(/^/gm, notePrefix)}\n`;
 }
 
-/** Names the services whose pods differ from the file, as after `set image`. */
-function listLaterChanges({ workloads }: ReadApplication, secret: PlainObject): readonly string[] {
-  return workloads.flatMap((workload) => {
-    const applied = findAppliedDigest(secret, workload);
-    if (applied === undefined || applied === digestAppliedTemplate(findTemplate(workload))) return [];
+/** Names the services whose pods differ from the file, as after `set image`: they have another version with the same digest. */
+async function listLaterChanges(session: ObjectSession, application: ReadApplication): Promise<readonly string[]> {
+  const project = application.parts.find(isProjectObject);
+  const revisions = project === undefined ? [] : await readProjectHistory(session.request, project);
+  return application.workloads.flatMap((workload) => {
+    const isApplied = (entry: ProjectService) =>
+      isEntryOf(entry, workload) && entry.digest === readAppliedDigest(workload);
+    const first = revisions.find(({ applied }) => applied.services.some(isApplied));
+    const template = first?.findService(workload)?.template;
+    if (template === undefined || digestOwnTemplate(template) === digestOwnTemplate(findTemplate(workload))) return [];
     return `${workload.metadata.name} was changed after this file was applied. Saving may take that change back.`;
   });
+}
+
+/** Leaves out the stamp of kept values, which the leader adds after the apply. */
+function digestOwnTemplate(template: unknown): string {
+  return digestTemplate(template, [stampAnnotation]);
 }
 
 async function applyEdit(named: NamedApplications, secret: PlainObject, text: string, readAgeKeys: ReadAgeKeys) {
@@ -86,7 +102,7 @@ async function applyEdit(named: NamedApplications, secret: PlainObject, text: st
   await refuseChangedFiles(session, secret);
   printWarnings(session, notes.filter(({ isAdvice }) => !isAdvice).map(formatNote));
   const options = {
-    isTrusted: (await readTrust(session.request, secret)).present,
+    isTrusted: await readTrust(session.request, secret),
     consent: (warnings: readonly string[]) => confirmBorrowedRights(named, warnings),
   };
   try {

@@ -36,12 +36,17 @@ export async function setApplicationsStopped(named: NamedApplications, isStopped
   }
 }
 
-export async function undoApplications(named: NamedApplications, readAgeKeys: ReadAgeKeys): Promise<void> {
+export async function undoApplications(
+  named: NamedApplications,
+  toRevision: number,
+  readAgeKeys: ReadAgeKeys,
+): Promise<void> {
   const { session } = named;
   for await (const application of readNamed(named)) {
-    const { changes, warnings, losses, borrowed, run } = await planUndo(session, application, (inputs) =>
-      unlockInputs(inputs, readAgeKeys),
-    );
+    const { changes, warnings, losses, borrowed, goal, run } = await planUndo(session, application, {
+      toRevision,
+      unlock: (inputs) => unlockInputs(inputs, readAgeKeys),
+    });
     for (const change of changes) session.io.out(`${change}\n`);
     printWarnings(
       session,
@@ -50,7 +55,7 @@ export async function undoApplications(named: NamedApplications, readAgeKeys: Re
     await confirmLosses(named, losses);
     await confirmBorrowedRights(named, borrowed);
     await run();
-    session.io.out(`application/${application.name} rolled back\n`);
+    session.io.out(`application/${application.name} rolled back${goal === undefined ? "" : ` to ${goal}`}\n`);
   }
 }
 

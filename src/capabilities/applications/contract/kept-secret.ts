@@ -5,7 +5,7 @@ import { findObject } from "#api/requests/plain-objects.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
 import { nameKeptSecret } from "#capabilities/compose/contract/annotations.ts";
-import { hasSameFiles } from "#capabilities/compose/contract/kept-history.ts";
+import { hasSameFiles } from "#capabilities/compose/contract/kept-files.ts";
 import { type ProjectInputs, readKeptProject } from "#capabilities/compose/contract/kept-project.ts";
 import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
 import { UsageError } from "#lib/errors.ts";

@@ -14,7 +14,7 @@ async function findOwner(session: RequestSession, { workloads }: Application): P
 
 export async function findOwnerOfObject(session: RequestSession, object: PlainObject): Promise<Origin | undefined> {
   const controller = object.metadata.ownerReferences?.find((each) => each.controller === true);
-  if (controller === undefined) return findOrigin(session.request, object);
+  if (controller === undefined || controller.kind === "Project") return findOrigin(session.request, object);
   return {
     from: `Comes from the ${controller.kind} ${controller.name}.`,
     advice: "Its controller takes back changes: change or delete that object instead.",

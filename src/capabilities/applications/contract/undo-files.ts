@@ -1,96 +1,118 @@
-/** Returns a Compose project to its previous files. Only the objects that these files convert differently are written. */
-import { pathOfObject } from "#api/api-path.ts";
-import { applyObject } from "#api/requests/apply-object.ts";
-import { deleteObject } from "#api/requests/plain-objects.ts";
+/** Converts the kept files of a revision again, for an undo. */
+
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
-import { readWorkloadState } from "#api/rules/workload-state.ts";
-import { type RequestSession, withoutServerWarnings } from "#api/typed-requests.ts";
+import type { RequestSession } from "#api/typed-requests.ts";
+import { appNameLabel } from "#capabilities/compose/contract/annotations.ts";
 import { openProject } from "#capabilities/compose/contract/apply/apply-project.ts";
-import { findBorrowedRights, noBorrowedRights } from "#capabilities/compose/contract/apply/borrowed-rights.ts";
+import { type BorrowedRights, findBorrowedRights } from "#capabilities/compose/contract/apply/borrowed-rights.ts";
 import { planProject } from "#capabilities/compose/contract/apply/plan-project.ts";
-import { repeatFailedRuns } from "#capabilities/compose/contract/apply/run-again.ts";
-import { keepProject, type ProjectInputs } from "#capabilities/compose/contract/kept-project.ts";
-import { pastedFile } from "#capabilities/compose/contract/same-name.ts";
+import { type ProjectInputs, readKeptProject } from "#capabilities/compose/contract/kept-project.ts";
+import { isEntryOf, isProjectObject, readProjectSpec } from "#capabilities/compose/contract/seal-project.ts";
 import { readTrust } from "#capabilities/compose/contract/trusted-files.ts";
-import { listTemplateChanges } from "#capabilities/rollouts/contract/history/template-changes.ts";
+import { readAppliedDigest } from "#capabilities/rollouts/contract/projects/membership.ts";
+import type { ProjectService } from "#capabilities/rollouts/contract/projects/project.ts";
+import type { RevisionRecord } from "#capabilities/rollouts/contract/projects/revisions.ts";
+import { UsageError } from "#lib/errors.ts";
 import { sameJson } from "#lib/same-json.ts";
-import { readKeptInputs, refuseChangedFiles } from "./kept-secret.ts";
-import { findTemplate } from "./undo-revision.ts";
-import type { UndoStep } from "./undo-step.ts";
+import { readKeptInputs } from "./kept-secret.ts";
 
 /** Makes a project's encrypted files readable. Only a command has the keys for that. */
 export type UnlockInputs = (inputs: ProjectInputs) => Promise<ProjectInputs>;
 
-export async function planFileUndo(
-  session: RequestSession,
-  secrets: { readonly present: PlainObject; readonly previous: PlainObject },
-  unlock: UnlockInputs = async (inputs) => inputs,
-): Promise<UndoStep> {
-  const send = session.request;
-  const presentInputs = await unlock(readKeptInputs(secrets.present));
-  const previousInputs = await unlock(readKeptInputs(secrets.previous));
-  const warnings = listFileWarnings(presentInputs, previousInputs);
-  // The notes on these files were shown when they were applied.
-  const ignoring = withoutServerWarnings({ ...session, io: { ...session.io, err: () => {} } });
-  const present = (await planProject(ignoring, openProject(presentInputs))).converted.objects.map(
-    ({ object }) => object,
-  );
-  const plan = await planProject(ignoring, openProject(previousInputs));
-  const { namespace } = plan.converted;
-  const restored = plan.converted.objects
-    .map(({ object }) => object)
-    .filter((object) => !sameJson(object, findNamesake(present, object)));
-  const objects = restored.map((object) => keepStopped(object, findNamesake(plan.workloads, object)));
-  const isTrusted = (await readTrust(send, secrets.present)).previous;
-  const { decrypted } = previousInputs;
-  const rights = isTrusted ? noBorrowedRights : await findBorrowedRights(ignoring, { namespace, objects, decrypted });
-  const leftovers = (await plan.findLeftovers()).filter((object) => findNamesake(present, object) !== undefined);
-  const changes = [
-    ...restored.flatMap((object) => describeChange(findNamesake(present, object), object)),
-    ...leftovers.map(({ kind, metadata }) => `${kind} ${metadata.name} is deleted`),
-    "The Compose file returns to its previous version",
-  ];
-  const run = async () => {
-    await refuseChangedFiles(session, secrets.present);
-    const write = (object: PlainObject, isDryRun: boolean) => {
-      const isWithinNamespace = rights.isWithinNamespace(object);
-      const options = { isForced: true, isDryRun, isWithinNamespace };
-      return applyObject(isDryRun ? ignoring.request : send, pathOfObject(object), object, options);
-    };
-    for (const object of objects.filter(({ kind }) => kind !== "Job")) await write(object, true);
-    await repeatFailedRuns(session, namespace, objects, false);
-    for (const object of objects) await write(object, false);
-    for (const object of leftovers) await deleteObject(send, object);
-    const { name } = secrets.previous.metadata;
-    await keepProject(send, { ...secrets.previous, metadata: { name, namespace } }, isTrusted);
-  };
-  return { changes, warnings, borrowed: rights.warnings, restored, run };
+export interface FileReader {
+  /** It must print nothing: the notes on these files were shown when they were applied. */
+  readonly session: RequestSession;
+  /** The value of the project's label. */
+  readonly key: string;
+  /** All objects of the namespace. */
+  readonly objects: readonly PlainObject[];
+  readonly unlock: UnlockInputs;
 }
 
-function listFileWarnings({ options }: ProjectInputs, previous: ProjectInputs): string[] {
-  const rebuilt = [...(options.builds ?? [])].filter(([name, build]) => previous.options.builds?.get(name) !== build);
-  const warnings = rebuilt.map(([name]) => `The image that was built for ${name} stays: build the earlier one again.`);
-  if (options.file !== pastedFile)
-    warnings.push(`This does not change ${options.file}: change it too, or its next apply repeats the change.`);
-  return warnings;
+interface ConvertedFiles {
+  readonly secret: PlainObject;
+  readonly inputs: ProjectInputs;
+  readonly isTrusted: boolean;
+  readonly objects: readonly PlainObject[];
 }
 
-function findNamesake(objects: readonly PlainObject[], { kind, metadata }: PlainObject): PlainObject | undefined {
-  return objects.find((each) => each.kind === kind && each.metadata.name === metadata.name);
+export interface RestoredFiles extends ConvertedFiles {
+  readonly rights: BorrowedRights;
+  /** The Project's spec for these objects. */
+  readonly applied: RevisionRecord["applied"];
 }
 
-/** Of the stopped workloads, only a Deployment would be started by an apply, through its number of replicas. */
-function keepStopped(object: PlainObject, live: PlainObject | undefined): PlainObject {
-  if (live?.kind !== "Deployment" || readWorkloadState(live) !== "stopped") return object;
-  return { ...object, spec: { ...Object(object["spec"]), replicas: undefined } };
+/** Undefined if the Secret is gone, or if the project's other files were too large to keep. */
+export function findFiles({ objects }: Pick<FileReader, "objects">, name: string | undefined): PlainObject | undefined {
+  const secret = objects.find(({ kind, metadata }) => kind === "Secret" && metadata.name === name);
+  const kept = readKeptProject(secret);
+  return kept?.withMain(kept.main) && secret;
 }
 
-function describeChange(present: PlainObject | undefined, restored: PlainObject): readonly string[] {
-  const { kind, metadata } = restored;
-  if (present === undefined) return [`${kind} ${metadata.name} is created again`];
-  const before = findTemplate(present);
-  const after = findTemplate(restored);
-  const details = before && after ? listTemplateChanges(before, after, undefined) : [];
-  if (details.length === 0) return [`${kind} ${metadata.name} changes back`];
-  return details.map((detail) => `${metadata.name}: ${detail}`);
+/**
+ * Returns the objects of the files in `secret`, for the services in `wanted`, or by default for all. `compose up SERVICE`
+ * and profiles leave services as they were, so theirs come from the files of the `earlier` revisions, the newest first.
+ */
+export async function restoreFiles(
+  reader: FileReader,
+  secret: PlainObject,
+  wanted: RevisionRecord["applied"] | undefined,
+  earlier: readonly RevisionRecord[],
+): Promise<RestoredFiles> {
+  const main = await convertFiles(reader, secret);
+  const applied = wanted ?? readProjectSpec(main.objects.find(isProjectObject));
+  const converted = new Map([[secret, main]]);
+  const sources = new Map<string | undefined, ConvertedFiles | undefined>();
+  for (const entry of applied.services) {
+    const candidates = earlier
+      .filter((each) => each.applied.services.some((other) => sameJson(other, entry)))
+      .flatMap((each) => findFiles(reader, each.applied.files) ?? []);
+    let found: ConvertedFiles | undefined;
+    for (const candidate of [secret, ...candidates]) {
+      const files = converted.get(candidate) ?? (await convertFiles(reader, candidate));
+      converted.set(candidate, files);
+      found = findDigest(files, entry) === entry.digest ? files : undefined;
+      if (found !== undefined) break;
+    }
+    // A newer converter makes other digests of the same files.
+    sources.set(entry.name, found ?? (findDigest(main, entry) === undefined ? undefined : main));
+  }
+  const isListable = ({ kind }: PlainObject) => kind === "DaemonSet" || kind === "Deployment";
+  const listable = new Set([
+    ...sources.keys(),
+    ...main.objects.filter(isListable).map(({ metadata }) => metadata.name),
+  ]);
+  const parts = Array.from(converted.values(), (files) => ({
+    ...files,
+    objects: files.objects.filter(({ metadata }) => {
+      const service = metadata.labels?.[appNameLabel];
+      return files === (listable.has(service) ? sources.get(service) : main);
+    }),
+  }));
+  const objects = parts.flatMap((part) => part.objects);
+  return { ...main, objects, applied, rights: await findRights(reader, parts) };
+}
+
+function findDigest({ objects }: ConvertedFiles, entry: ProjectService): string | undefined {
+  const workload = objects.find((object) => isEntryOf(entry, object));
+  return workload && readAppliedDigest(workload);
+}
+
+async function convertFiles({ session, key, unlock }: FileReader, secret: PlainObject): Promise<ConvertedFiles> {
+  const inputs = await unlock(readKeptInputs(secret));
+  const source = openProject(inputs);
+  if (source.convert().key !== key)
+    throw new UsageError(`the Secret ${secret.metadata.name} has the files of another project: apply the right ones`);
+  const { converted } = await planProject(session, source);
+  const objects = converted.objects.map(({ object }) => object);
+  return { secret, inputs, objects, isTrusted: await readTrust(session.request, secret) };
+}
+
+async function findRights({ session }: FileReader, parts: readonly ConvertedFiles[]): Promise<BorrowedRights> {
+  const untrusted = parts.filter(({ isTrusted }) => !isTrusted);
+  const objects = untrusted.flatMap((part) => part.objects);
+  const namespace = parts[0]?.secret.metadata.namespace ?? "";
+  const decrypted = [...new Set(untrusted.flatMap(({ inputs }) => inputs.decrypted ?? []))];
+  const { warnings, isWithinNamespace } = await findBorrowedRights(session, { namespace, objects, decrypted });
+  return { warnings, isWithinNamespace: (object) => objects.includes(object) && isWithinNamespace(object) };
 }

@@ -20,7 +20,7 @@ import { listTemplateChanges } from "#capabilities/rollouts/contract/history/tem
 import { UsageError } from "#lib/errors.ts";
 import type { UndoStep } from "./undo-step.ts";
 
-export interface WorkloadHistory {
+interface WorkloadHistory {
   readonly workload: PlainObject;
   readonly template: RevisionTemplate;
   /** The oldest first. */

@@ -9,6 +9,8 @@ export interface UndoStep {
   readonly borrowed: readonly string[];
   /** The objects that will be written, as they will be. */
   readonly restored: readonly PlainObject[];
+  /** The revision of a Project to which it returns, such as `revision 2 (a1b2c3d Add the till)`. */
+  readonly goal?: string | undefined;
   /** Throws `UsageError` if the application was changed since the plan was made. */
   readonly run: () => Promise<void>;
 }

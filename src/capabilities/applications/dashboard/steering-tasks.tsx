@@ -48,15 +48,16 @@ async function setOwnedStopped({ api, application }: Subject, isStopped: boolean
 export async function planUndoTask({ session, application }: Subject): Promise<Task> {
   const { name } = application;
   const plan = await planUndo(session, application);
+  const { goal = "its earlier settings" } = plan;
   return {
     confirm: {
       title: `Undo the last change of ${name}?`,
-      text: "It returns to its earlier settings. The data in its claims stays as it is now.",
+      text: `It returns to ${goal}. The data in its claims stays as it is now.`,
       details: <DialogList label="Changes" lines={plan.changes} />,
       warnings: [...plan.warnings, ...plan.borrowed],
     },
     run: () => plan.run(),
-    done: `${name} returns to its earlier settings.`,
+    done: `${name} returns to ${goal}.`,
   };
 }
 

@@ -9,7 +9,7 @@ import { findPodTemplate } from "#api/rules/applications/object-uses.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "#api/volume-names.ts";
-import { hasSameFiles } from "#capabilities/compose/contract/kept-history.ts";
+import { hasSameFiles } from "#capabilities/compose/contract/kept-files.ts";
 import { isClaimObject, readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
 import { deviceResource } from "#capabilities/devices/contract/device.ts";
 import { hadDirectory } from "#capabilities/volumes/contract/volume-creation.ts";

@@ -20,6 +20,7 @@ import {
   isHostsName,
   nameServersAnnotation,
 } from "../contract/pod-names.ts";
+import { type OwnCopies, readOwnCopies } from "../contract/siblings.ts";
 
 export interface NameFacts {
   readonly podAddress: string | undefined;
@@ -93,18 +94,16 @@ function listExtraHosts({ metadata }: Pod, { boardAddress = "" }: NameFacts): Ho
 }
 
 /** Lists the names that the pod would have found through its search list, without those in `listed`. */
-function listServiceHosts(
-  { metadata }: Pod,
-  facts: Pick<NameFacts, "listServices">,
-  listed: readonly string[],
-): HostAlias[] {
+function listServiceHosts(pod: Pod, facts: Pick<NameFacts, "listServices">, listed: readonly string[]): HostAlias[] {
+  const { metadata } = pod;
+  const copies = readOwnCopies([pod]);
   const services = Array.from(facts.listServices());
   const searched = annotationItems(metadata, searchDomainsAnnotation);
   const taken = new Set([...listed, ...annotationItems(metadata, ownNamesAnnotation)]);
   const hosts: HostAlias[] = [];
   for (const domain of searched.length > 0 ? searched : [`${metadata.namespace}.svc.${clusterDomain}`]) {
     const found = services
-      .flatMap((service) => listHostsInDomain(service, domain))
+      .flatMap((service) => listHostsInDomain(service, domain, copies))
       .map(({ ip, hostnames }) => ({
         ip,
         hostnames: hostnames.filter((name) => isHostsName(name) && !taken.has(name)),
@@ -116,9 +115,9 @@ function listServiceHosts(
   return hosts;
 }
 
-function listHostsInDomain(service: BoardService, domain: string): HostAlias[] {
+function listHostsInDomain(service: BoardService, domain: string, copies: OwnCopies): HostAlias[] {
   const { namespace, name, clusterIP, endpoints } = service;
-  const hosts = listServiceNames(service, clusterDomain)
+  const hosts = listServiceNames(service, clusterDomain, copies)
     .filter((each) => each.domain === domain)
     .flatMap(({ names, addresses }) => addresses.map((ip) => ({ ip, hostnames: [...names] })));
   if (domain !== `${namespace}.svc.${clusterDomain}`) return hosts;

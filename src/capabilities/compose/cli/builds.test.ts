@@ -48,7 +48,7 @@ async function listChangedBy(options: string): Promise<readonly string[]> {
   const actions = { connect, loadBuiltImage, buildImage };
   const { code, out, err } = await brambleCommand(`compose -f ${home} up ${options}`, { actions });
   expect(code, err).toBe(0);
-  return Array.from(out.matchAll(/^deployment.apps\/(\S+) configured$/gm), ([, name = ""]) => name).sort();
+  return Array.from(out.matchAll(/^(\S+) changed$/gm), ([, name = ""]) => name).sort();
 }
 
 beforeEach(async () => {

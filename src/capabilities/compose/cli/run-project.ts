@@ -31,6 +31,7 @@ interface ProjectFlags extends ComposeFlags {
   readonly fieldManager: string;
   readonly selector?: string;
   readonly message?: string;
+  readonly isBrief?: boolean;
   /** Whether to build images. Otherwise the images already loaded are used. */
   readonly builds: boolean;
   readonly only?: ServiceChoice | undefined;
@@ -72,7 +73,9 @@ export async function prepareProject(
     isFile: isFileOnDisk,
     fieldManager: flags.fieldManager,
     only: flags.only,
-    description: flags.message ?? (paths.input ? undefined : await actions.describeCommit(dirname(resolve(paths.paths[0])))),
+    isBrief: flags.isBrief,
+    description:
+      flags.message ?? (paths.input ? undefined : await actions.describeCommit(dirname(resolve(paths.paths[0])))),
     namespaceAdvice: `name one of yours, as in -n ${session.namespace}`,
     build,
   });

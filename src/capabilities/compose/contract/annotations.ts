@@ -94,3 +94,6 @@ export function nameKeptSecret(key: string): string {
 
 /** The type of that Secret. */
 export const keptSecretType = "bramble/compose-file";
+
+/** The field manager of such Secrets, and of other records of an apply. `apply --prune` deletes nothing of it. */
+export const keptFilesManager = "bramble-compose";

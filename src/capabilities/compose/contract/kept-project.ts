@@ -4,51 +4,20 @@
  */
 
 import { z } from "zod";
-import { pathOfObject } from "#api/api-path.ts";
 import { base64OfText, textOfBase64 } from "#api/meta/base64.ts";
-import { applyObject } from "#api/requests/apply-object.ts";
-import { findObject, listObjects } from "#api/requests/plain-objects.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
-import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { jsonAs } from "#lib/parse-json.ts";
-import { keptSecretType, nameKeptSecret, projectLabel } from "./annotations.ts";
+import { keptSecretType, nameKeptSecret } from "./annotations.ts";
 import type { ConvertOptions } from "./convert/conversion.ts";
-import { addHistory, hasSameFiles, keptFilesManager } from "./kept-history.ts";
 import type { ProjectRequest } from "./load/load-project.ts";
 import { type ProjectFiles, parentFolder, resolvePath } from "./project-files.ts";
-import { readTrust, recordTrust } from "./trusted-files.ts";
 
 /** The type of a Secret cannot be changed. So an apply fails instead of overwriting another Secret of that name. */
-const mainKey = "compose.yaml";
-const inputsKey = "inputs.json";
+export const mainKey = "compose.yaml";
+export const inputsKey = "inputs.json";
 /** Beside the Compose file's 250 kB, this fits into a Secret. */
 const inputsLengthMax = 500_000;
-
-/**
- * Writes a project's Secret, after its objects have been applied. `isTrusted` is false if the files come from a Secret
- * that a user of the namespace may have written. Throws `ApiError`.
- */
-export async function keepProject(send: SendRequest, secret: PlainObject, isTrusted: boolean): Promise<void> {
-  const { namespace, name } = secret.metadata;
-  const path = pathOfObject(secret);
-  const unlessForbidden = ignoreStatus(httpStatus.forbidden);
-  const lists = ["deployments", "daemonsets"].map((resource) =>
-    listObjects(send, { resource, namespace }, { labelSelector: projectLabel }).catch(unlessForbidden),
-  );
-  const workloads = Map.groupBy(
-    (await Promise.all(lists)).flatMap((list) => list ?? []),
-    ({ metadata }) => nameKeptSecret(metadata.labels?.[projectLabel] ?? ""),
-  );
-  const stored = await findObject(send, path).catch(unlessForbidden);
-  const before = stored && (await readTrust(send, stored));
-  const whole = addHistory(secret, stored, workloads.get(name ?? "") ?? []);
-  const { metadata } = await applyObject(send, path, whole, { fieldManager: keptFilesManager, isForced: true });
-  const previous = stored !== undefined && hasSameFiles(secret, stored) ? before?.previous : before?.present;
-  // The stored data may have further keys, which somebody else has written.
-  const written = { ...whole, metadata };
-  await recordTrust(send, written, { present: isTrusted, previous: previous ?? false }, new Set(workloads.keys()));
-}
 
 const statSchema = z.object({
   type: z.enum(["file", "folder", "other"]),

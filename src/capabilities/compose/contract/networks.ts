@@ -1,11 +1,12 @@
 /** How Services record the Compose networks of their pods, for the API server, the leader and the boards. */
+
 import { z } from "zod";
 import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import type { BoardService } from "#api/services/board-service.ts";
 import { rankEndpoints } from "#api/services/usable-endpoints.ts";
 import { hashName } from "#lib/hash-name.ts";
 import { type Annotated, networksAnnotation } from "./annotations.ts";
-import { formatSiblingDomain, readSiblingGroups } from "./siblings.ts";
+import { formatSiblingDomain, listOwnSiblingGroups, type OwnCopies } from "./siblings.ts";
 
 const networkSchema = z.object({
   /** The name that Docker would give the network, such as `home_default`. */
@@ -118,7 +119,11 @@ function listTaskNames({ aliases }: RequestedNetwork, { containers = [] }: Membe
 }
 
 /** Lists the names of a Compose service in each of the domains for search lists, with the addresses that they lead to. */
-export function listServiceNames(service: BoardService, clusterDomain: string): readonly NamesInDomain[] {
+export function listServiceNames(
+  service: BoardService,
+  clusterDomain: string,
+  copies: OwnCopies,
+): readonly NamesInDomain[] {
   const { namespace, clusterIP, endpoints } = service;
   const membership = readMembership(service);
   const pods = rankEndpoints(endpoints).map(({ address }) => address);
@@ -130,7 +135,7 @@ export function listServiceNames(service: BoardService, clusterDomain: string): 
     ];
   });
   // These exist also without a pod. Otherwise the search would go on, and find the pods of other boards.
-  const forSiblings = readSiblingGroups(service).flatMap(({ callers, names }) =>
+  const forSiblings = listOwnSiblingGroups(service, copies).flatMap(({ callers, names }) =>
     callers.map((caller) => ({
       domain: formatSiblingDomain(namespace, caller, clusterDomain),
       names,

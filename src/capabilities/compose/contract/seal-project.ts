@@ -7,7 +7,7 @@ import { z } from "zod";
 import type { Pod } from "#api/kinds/pod.ts";
 import { specReferences } from "#api/pod-references.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
-import { isMarkedToKeep } from "#api/rules/manifests/plan-prune.ts";
+import { applyOrderOf, isMarkedToKeep } from "#api/rules/manifests/plan-prune.ts";
 import { policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts";
 import { gradualPolicyName } from "#capabilities/rollouts/contract/gradual-policy.ts";
 import { appliedAnnotation, readAppliedDigest } from "#capabilities/rollouts/contract/projects/membership.ts";
@@ -15,11 +15,12 @@ import type { Project, ProjectService } from "#capabilities/rollouts/contract/pr
 import { contentVersion } from "#lib/content-version.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { sameJson } from "#lib/same-json.ts";
+import { keepFormerNames } from "./former-names.ts";
 import { fileAnnotation } from "./same-name.ts";
 import { readProjectLabel } from "./workload-data.ts";
 
 export interface SealFacts {
-  /** The namespace's workloads, and the stored Project if there is one. */
+  /** The namespace's workloads, the stored Project if there is one, and the objects of `listEarlierNames`. */
   readonly live?: readonly PlainObject[];
   /** Whether the apply leaves a live workload alone that the objects lack, as it does that of another profile. */
   readonly isSpared?: (workload: PlainObject) => boolean;
@@ -46,12 +47,15 @@ export function isEntryOf({ kind, name }: ProjectService, workload: PlainObject)
 
 /** Returns the entries of one project with sealed objects. They must be salted already, or have no hashes of Secrets. */
 export function sealProject<Entry extends { readonly object: PlainObject }>(
-  entries: readonly Entry[],
+  given: readonly Entry[],
   { live = [], isSpared = () => false, description, nameFiles }: SealFacts = {},
 ): Entry[] {
+  const project = given.find(({ object }) => isProjectObject(object))?.object;
+  if (project === undefined) return [...given];
+  const entries = keepFormerNames(project.metadata.name ?? "", given, live).sort(
+    (one, other) => applyOrderOf(one.object) - applyOrderOf(other.object),
+  );
   const objects = entries.map(({ object }) => object);
-  const project = objects.find(isProjectObject);
-  if (project === undefined) return [...entries];
   const own = live.filter((object) => readProjectLabel(object) === project.metadata.name);
   const stored = own.find(isProjectObject);
   const before = readProjectSpec(stored);

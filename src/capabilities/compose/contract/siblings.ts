@@ -4,10 +4,14 @@
  */
 
 import { z } from "zod";
+import type { Pod } from "#api/kinds/pod.ts";
 import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import type { BoardService } from "#api/services/board-service.ts";
+import { boardCopy, projectVersionLabel } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { hashName } from "#lib/hash-name.ts";
 import { memoize } from "#lib/memoize.ts";
 import type { Annotated } from "./annotations.ts";
+import { appNameLabel } from "./annotations.ts";
 
 /** Each name of each caller is a DNS record on every board. */
 const recordsMax = 16_384;
@@ -20,6 +24,8 @@ const groupSchema = z.object({
   callers: z.array(z.string()),
   /** In lower case. */
   names: z.array(z.string()),
+  /** Set if the file no longer has these names: the versions of the Project whose boards still get them. */
+  versions: z.array(z.string()).optional(),
 });
 export type SiblingGroup = z.infer<typeof groupSchema>;
 
@@ -46,4 +52,38 @@ export function readSiblingGroups({ annotations }: Annotated): readonly SiblingG
 /** It is short, because musl limits the search list's length. */
 export function formatSiblingDomain(namespace: string, caller: string, clusterDomain: string): string {
   return `s-${hashName(caller).slice(-8)}.${namespace}.svc.${clusterDomain}`;
+}
+
+/** What a board runs of a project. */
+export interface OwnCopy {
+  readonly version: string;
+  /** The names of its global services. */
+  readonly services: readonly string[];
+}
+
+/** By `NAMESPACE/CALLER`. */
+export type OwnCopies = ReadonlyMap<string, OwnCopy>;
+
+/** `pods` are on one board. */
+export function readOwnCopies(pods: Iterable<Pod>): OwnCopies {
+  const entries = Array.from(pods).flatMap((pod) => {
+    const { namespace, labels = {} } = pod.metadata;
+    const version = labels[projectVersionLabel];
+    const services = boardCopy.read(pod).value?.services;
+    return version && services ? [[`${namespace}/${labels[appNameLabel]}`, { version, services }] as const] : [];
+  });
+  return new Map(entries);
+}
+
+/**
+ * Lists the groups that hold on a board. A service that the board's revision lacks has none, so that an alias can move to
+ * a renamed service.
+ */
+export function listOwnSiblingGroups(service: BoardService, copies: OwnCopies): readonly SiblingGroup[] {
+  const groups = readSiblingGroups(service);
+  const [copy] = groups.flatMap(({ callers }) =>
+    callers.flatMap((each) => copies.get(`${service.namespace}/${each}`) ?? []),
+  );
+  if (copy?.services.includes(service.name.replace(/--?address$/, "")) === false) return [];
+  return groups.filter(({ versions }) => versions?.includes(copy?.version ?? "") ?? true);
 }

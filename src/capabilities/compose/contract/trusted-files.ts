@@ -10,47 +10,47 @@ import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { sameJson } from "#lib/same-json.ts";
-import { keptFilesManager, listKeptFiles } from "./kept-history.ts";
+import { keptFilesManager } from "./annotations.ts";
 import { hashWithSalt } from "./salt-content.ts";
 
-const trustSchema = z.object({ present: z.boolean(), previous: z.boolean() });
-/** For each of the two kept versions, whether an administrator has written it. */
-export type Trust = z.infer<typeof trustSchema>;
-const noTrust: Trust = { present: false, previous: false };
+/** `present` is false in a record that does not vouch for the files. */
+const recordsSchema = z.record(z.string(), z.object({ present: z.boolean(), digest: z.string() }));
 
-const recordsSchema = z.record(z.string(), trustSchema.extend({ digest: z.string() }));
 /** On a Namespace: digests of the kept Compose files that an administrator has written, by their Secrets' names. */
 const trustedFiles = defineJsonAnnotation("bramble.io/trusted-files", recordsSchema);
 
 const unlessForbidden = ignoreStatus(httpStatus.forbidden);
 
-/** Any change of the files by somebody else ends the trust in both versions. Throws `ApiError`. */
-export async function readTrust(send: SendRequest, secret: PlainObject): Promise<Trust> {
+/** Any change of the files by somebody else ends the trust. Throws `ApiError`. */
+export async function readTrust(send: SendRequest, secret: PlainObject): Promise<boolean> {
   return findTrust(await readNamespace(send, secret), secret);
 }
 
 /** Like `readTrust`, for a Namespace that was read together with the Secret. */
-export async function findTrust(namespace: PlainObject | undefined, secret: PlainObject): Promise<Trust> {
+export async function findTrust(namespace: PlainObject | undefined, secret: PlainObject): Promise<boolean> {
   const record = ownValue(listRecords(namespace), secret.metadata.name ?? "");
-  return record !== undefined && record.digest === (await digestFiles(secret)) ? record : noTrust;
+  return record?.present === true && record.digest === (await digestFiles(secret));
 }
 
 /**
- * Records the trust in the files of `secret`, if the user is an administrator. Other records stay only for the Secrets
- * in `stillUsed`, if that is given. Throws `ApiError`.
+ * Records the trust in the files of the `secrets`, which are in one namespace, if the user is an administrator. Other
+ * records stay only for the Secrets in `stillUsed`, if that is given. Throws `ApiError`.
  */
 export async function recordTrust(
   send: SendRequest,
-  secret: PlainObject,
-  trust: Trust,
-  stillUsed?: ReadonlySet<string>,
+  secrets: readonly PlainObject[],
+  isTrusted: boolean,
+  stillUsed?: ReadonlySet<string | undefined>,
 ): Promise<void> {
-  const before = listRecords(await readNamespace(send, secret));
+  const [first] = secrets;
+  if (first === undefined) return;
+  const before = listRecords(await readNamespace(send, first));
   const records = Object.fromEntries(Object.entries(before).filter(([name]) => stillUsed?.has(name) ?? true));
-  records[secret.metadata.name ?? ""] = { ...trust, digest: await digestFiles(secret) };
+  for (const secret of secrets)
+    records[secret.metadata.name ?? ""] = { present: isTrusted, digest: await digestFiles(secret) };
   if (sameJson(records, before)) return;
   const patch = { metadata: { annotations: trustedFiles.entry(records) } };
-  await mergePatch(send, pathOfNamespace(secret), patch, { fieldManager: keptFilesManager }).catch(unlessForbidden);
+  await mergePatch(send, pathOfNamespace(first), patch, { fieldManager: keptFilesManager }).catch(unlessForbidden);
 }
 
 function readNamespace(send: SendRequest, secret: PlainObject): Promise<PlainObject | undefined> {
@@ -67,5 +67,6 @@ function pathOfNamespace({ metadata }: PlainObject): string {
 
 /** The uid is the salt: the role `view` reads the Namespace, and must not try passwords against the digest. */
 function digestFiles(secret: PlainObject): Promise<string> {
-  return hashWithSalt(JSON.stringify(listKeptFiles(secret)), secret.metadata.uid ?? "");
+  const files = Object.entries(Object(secret["data"])).sort(([one], [other]) => (one < other ? -1 : 1));
+  return hashWithSalt(JSON.stringify(files), secret.metadata.uid ?? "");
 }

@@ -60,7 +60,7 @@ export async function reopenProject(api: KubeApi, place: ObjectPlace): Promise<R
     const message = `An edit here does not change ${options.file}: make it there too, or the next apply takes it back.`;
     const remarks = options.file === pastedFile ? [] : [message];
     // The edit of an overwritten version may stem from anybody.
-    const isTrusted = opened === keptText && (await readTrust(api.send, secret)).present;
+    const isTrusted = opened === keptText && (await readTrust(api.send, secret));
     return planInPage(api, { ...inputs, options }, findNameProblem, remarks, isTrusted);
   };
   return { text: keptText, convert };

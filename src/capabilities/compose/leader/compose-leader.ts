@@ -8,6 +8,7 @@ import { imageVolumesController } from "./image-volumes/reconcile.ts";
 import { lifecycleController, withLifecycle } from "./lifecycle.ts";
 import { type DataTakeover, perBoardClaimsController } from "./per-board-claims/reconcile.ts";
 import { restartsController } from "./restarts.ts";
+import { retiredServicesController } from "./retired/reconcile.ts";
 import { startsAfterPlugin } from "./starts-after.ts";
 
 export function composeLeader(
@@ -25,6 +26,7 @@ export function composeLeader(
       perBoardClaimsController(context, services, takeover),
       lifecycleController(context, services),
       restartsController(context, services),
+      retiredServicesController(context),
     ],
     hooks: {
       podCreator: {

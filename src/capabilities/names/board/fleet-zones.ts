@@ -1,7 +1,10 @@
 /** The fleet's DNS zones on this board. It takes Services and returns the zones that change. */
 
-import type { BoardServiceChange } from "#api/services/board-service.ts";
+import type { Pod } from "#api/kinds/pod.ts";
+import type { BoardService, BoardServiceChange } from "#api/services/board-service.ts";
+import { type OwnCopies, readOwnCopies, readSiblingGroups } from "#capabilities/compose/contract/siblings.ts";
 import { parseAddress } from "#lib/ipv4.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { isDomainName, serviceRecords, type ZoneRecord } from "./service-records.ts";
 import { Zone } from "./zone.ts";
 
@@ -21,6 +24,9 @@ export class FleetZones {
   readonly zones: readonly Zone[];
   readonly #domain: string;
   readonly #recordsOf = new Map<string, readonly ZoneRecord[]>();
+  /** The Services whose names depend on the revisions that the board runs. */
+  readonly #siblings = new Map<string, BoardService>();
+  #copies: OwnCopies = new Map();
   #boardRecords: readonly ZoneRecord[] = [];
 
   constructor({ domain, address, prefixes }: FleetZonesOptions) {
@@ -37,15 +43,26 @@ export class FleetZones {
     for (const key of removes) {
       gone.push(...(this.#recordsOf.get(key) ?? []));
       this.#recordsOf.delete(key);
+      this.#siblings.delete(key);
     }
     for (const service of upserts) {
       const key = `${service.namespace}/${service.name}`;
-      const records = serviceRecords(service, this.#domain);
+      const records = serviceRecords(service, this.#domain, this.#copies);
+      if (readSiblingGroups(service).length > 0) this.#siblings.set(key, service);
+      else this.#siblings.delete(key);
       gone.push(...(this.#recordsOf.get(key) ?? []));
       come.push(...records);
       this.#recordsOf.set(key, records);
     }
     return this.#changeRecords(gone, come);
+  }
+
+  /** Sets the board's own pods, whose revisions decide about the names of siblings. Returns the zones that have changed. */
+  setPods(pods: Iterable<Pod>): readonly Zone[] {
+    const copies = readOwnCopies(pods);
+    if (sameJson([...copies], [...this.#copies])) return [];
+    this.#copies = copies;
+    return this.update({ upserts: [...this.#siblings.values()], removes: [] });
   }
 
   /** Sets the boards' records, such as `b2.cluster.local`. Returns the zones that have changed. */

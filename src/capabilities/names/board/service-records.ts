@@ -1,7 +1,9 @@
 /** The DNS records of one Service, as defined by Kubernetes' specification of DNS-based service discovery (1.1.0). */
+
 import type { BoardService, BoardServiceEndpoint } from "#api/services/board-service.ts";
 import { listServiceAliases } from "#capabilities/compose/contract/annotations.ts";
 import { listServiceNames } from "#capabilities/compose/contract/networks.ts";
+import type { OwnCopies } from "#capabilities/compose/contract/siblings.ts";
 
 /** A DNS record in zone file format, without TTL and class: `web.default.svc.cluster.local. A 10.43.0.7`. */
 export type ZoneRecord = string;
@@ -9,19 +11,23 @@ export type ZoneRecord = string;
 const labelLengthMax = 63;
 const nameLengthMax = 253;
 
-export function serviceRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
+export function serviceRecords(
+  service: BoardService,
+  domain: string,
+  copies: OwnCopies = new Map(),
+): readonly ZoneRecord[] {
   const own = recordsWithoutAliases(service, domain);
   const suffix = `${service.namespace}.svc.${domain}`;
   const start = `${service.name}.${suffix}. A `;
   const aliases = listServiceAliases(service).map((alias) => `${alias}.${suffix}`);
   const addresses = (alias: string) =>
     own.flatMap((record) => (record.startsWith(start) ? `${alias}. A ${record.slice(start.length)}` : []));
-  return [...own, ...aliases.filter(isDomainName).flatMap(addresses), ...networkRecords(service, domain)];
+  return [...own, ...aliases.filter(isDomainName).flatMap(addresses), ...networkRecords(service, domain, copies)];
 }
 
 /** Builds the names of a Compose service on each of its networks, and for its siblings. */
-function networkRecords(service: BoardService, clusterDomain: string): readonly ZoneRecord[] {
-  return listServiceNames(service, clusterDomain).flatMap(({ domain, names, addresses }) =>
+function networkRecords(service: BoardService, clusterDomain: string, copies: OwnCopies): readonly ZoneRecord[] {
+  return listServiceNames(service, clusterDomain, copies).flatMap(({ domain, names, addresses }) =>
     names
       .map((name) => `${name}.${domain}`)
       .filter(isDomainName)

@@ -69,6 +69,7 @@ async function startBoardNames(context: Context): Promise<RunningPart> {
   desired.followSlice(({ view, objects }) => {
     const ownNames = view.configMap(fleetNamesMap.namespace, fleetNamesMap.name)?.data;
     started.setBoards(boardsOfSlice(objects));
+    started.setPods(view.pods.values());
     change({ podCidr: view.node(node)?.spec.podCIDR, ownNames });
   });
   desired.services.subscribe((services) => {

@@ -35,6 +35,7 @@ export interface Names {
   /** Applies a change of Services; the first must list them all. Until then, an earlier process's server answers. */
   update(change: BoardServiceChange): void;
   setBoards(boards: Parameters<FleetZones["setBoards"]>[0]): void;
+  setPods(pods: Parameters<FleetZones["setPods"]>[0]): void;
   setSettings(settings: NamesSettings): void;
   /** The resolvers for names outside the fleet. */
   readonly forwarders: readonly string[];
@@ -98,6 +99,9 @@ export async function startNameResolution(options: NamesOptions): Promise<Names>
     },
     setBoards(boards) {
       if (book.setBoards(boards).length > 0 && answering !== undefined) primary.notify(answering);
+    },
+    setPods(pods) {
+      if (book.setPods(pods).length > 0 && answering !== undefined) primary.notify(answering);
     },
     setSettings(next) {
       settings = next;

@@ -14,7 +14,6 @@ import type { KindCommands } from "#cli/objects/kind-commands.ts";
 import { type Flags, namespacedCommand, type Open, sessionOpener } from "#cli/objects/object-options.ts";
 import { optionalDuration, parseWholeNumber } from "#cli/objects/object-values.ts";
 import { withNamespaceFallback } from "#cli/objects/with-share.ts";
-import { UsageError } from "#lib/errors.ts";
 import { overrideBusyPods } from "./busy-pods.ts";
 import { findApplicationOfService, findRollouts, type NamedRollout } from "./named-rollouts.ts";
 import { pinBoards, unpinBoards } from "./pin-commands.ts";
@@ -99,8 +98,7 @@ function addRolloutCommands(
       const session = await open(flags);
       const named = parseApplications(session, words, flags) ?? (await findApplicationOfService(session, words, flags));
       if (named === undefined) return undoRollout(session, words, flags.toRevision);
-      if (flags.toRevision !== 0) throw new UsageError("--to-revision is for one workload, as in `deployment/web`");
-      return applications.undo(named);
+      return applications.undo(named, flags.toRevision);
     });
   addSteeringCommands(rollout, find, kinds);
   addPinCommands(rollout, find);

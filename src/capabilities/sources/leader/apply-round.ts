@@ -11,6 +11,7 @@ import type { SendRequest } from "#api/send-request.ts";
 import { pathSegment } from "#api/validation/names.ts";
 import { isFailedComposeJob } from "#capabilities/compose/contract/failed-services.ts";
 import { mayAwaitNetworkOwner, networkRequest } from "#capabilities/compose/contract/networks.ts";
+import { chooseRetiring, isRetired, listUsedDevices } from "#capabilities/compose/contract/retirement.ts";
 import { isProjectObject } from "#capabilities/compose/contract/seal-project.ts";
 import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
 import { appliedAnnotation } from "#capabilities/rollouts/contract/projects/membership.ts";
@@ -50,6 +51,8 @@ interface Progress {
   readonly failures: string[];
   readonly undone: string[];
   readonly remarks: string[];
+  /** The objects of Compose projects, as they are after their apply. */
+  readonly applied: PlainObject[];
   /** By `projectKeyOf`: the Compose projects whose revision is not applied, because it was undone or lacks an object. */
   readonly halted: Map<string | undefined, "undone" | "refused">;
 }
@@ -69,6 +72,7 @@ export async function applyRound(
     failures: [...known],
     undone: [],
     remarks: [],
+    applied: [],
     halted: new Map(),
   };
   const places = new Map<string, PlacedObject>();
@@ -201,6 +205,7 @@ async function applyObject(options: RoundOptions, manifest: FilledManifest, loca
           `${kindAndName({ ...ref, name: manifest.name })}: ${manifest.hideValues(why).replace(/\.$/, "")}`,
         );
       if (why !== undefined && isProjectObject(wanted)) progress.halted.set(projectKeyOf(wanted), "undone");
+      if (object !== undefined && readProjectLabel(object) !== undefined) progress.applied.push(object);
       keep(object);
       progress.uids.add(object?.metadata.uid);
       return;
@@ -302,6 +307,9 @@ async function pruneRemovedObjects(options: RoundOptions, earlier: readonly Appl
       const live = located && (await objects.find(located));
       if (located === undefined || live?.metadata.annotations?.[sourceAnnotation] !== objectKey(source)) return;
       if (isOfHeldProject(options.held, live)) remaining.push(ref);
+      // The fleet's rollback may bring such an object back.
+      else if (isRetired(live) || progress.halted.has(projectKeyOf(live) ?? ""))
+        remaining.push({ ...ref, leftOver: true });
       else own.push({ ...located, ref, live });
     });
   const plan = planPrune(own, progress.uids);
@@ -309,7 +317,19 @@ async function pruneRemovedObjects(options: RoundOptions, earlier: readonly Appl
     const message = `${kindAndName(ref)} has left the manifests, and is not pruned: delete it when it is no longer needed`;
     record({ type: "Normal", reason: "NotPruned", message });
   }
-  const going = source.spec.prune ? plan.remove : [];
+  const left = source.spec.prune ? plan.remove : [];
+  const staying = await findStayingObjects(
+    options,
+    left.map(({ live }) => live),
+    progress,
+  );
+  for (const [live, project] of staying)
+    for (const { ref } of left.filter((each) => each.live === live))
+      await attempt(ref, async () => {
+        if (project !== undefined) await objects.retire(live, project);
+        remaining.push({ ...ref, leftOver: true });
+      });
+  const going = left.filter(({ live }) => !staying.has(live));
   const needed = await findNeededValues(
     options.readFleet,
     going.map(({ live }) => live),
@@ -331,6 +351,23 @@ async function pruneRemovedObjects(options: RoundOptions, earlier: readonly Appl
       });
     });
   return remaining;
+}
+
+/** Finds the leftovers that the boards of a Compose project may need, each with the Project that must own it, if any. */
+async function findStayingObjects(
+  { readFleet }: RoundOptions,
+  leftovers: readonly PlainObject[],
+  { applied }: Progress,
+) {
+  const staying = new Map<PlainObject, PlainObject | undefined>();
+  for (const project of applied.filter(isProjectObject)) {
+    const isOwn = (object: PlainObject) => readProjectLabel(object) === project.metadata.name;
+    const own = leftovers.filter(isOwn);
+    for (const object of chooseRetiring(own, applied.filter(isOwn))) staying.set(object, project);
+    for (const device of await listUsedDevices(readFleet, project.metadata.namespace, own))
+      staying.set(device, undefined);
+  }
+  return staying;
 }
 
 /** Describes a refusal of the object. Rethrows other errors, which are retried and are not the manifests' fault. */

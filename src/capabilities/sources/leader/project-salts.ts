@@ -48,8 +48,7 @@ export async function finishProject(
 ): Promise<readonly PlacedObject[]> {
   const own = objects.filter(({ object }) => readProjectLabel(object) === key);
   const finished = seal(salt === undefined ? own : await saltContent(own, salt));
-  const replaced = new Map(
-    finished.map((each, index) => [own[index], { ...each, name: each.object.metadata.name ?? "" }]),
-  );
-  return objects.map((each) => replaced.get(each) ?? each);
+  const [first] = own;
+  const placed = finished.map((each) => ({ ...each, name: each.object.metadata.name ?? "" }));
+  return objects.flatMap((each) => (each === first ? placed : own.includes(each) ? [] : each));
 }

@@ -10,6 +10,7 @@ import { objectPath } from "#api/resource-path.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { sourceManager } from "#api/rules/manifests/plan-prune.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
+import { retireObject } from "#capabilities/compose/contract/retirement.ts";
 import { isProjectObject } from "#capabilities/compose/contract/seal-project.ts";
 import { successBody } from "#client/reply.ts";
 import type { AppliedObject } from "../contract/manifest-source.ts";
@@ -108,6 +109,10 @@ export class SourceObjects {
       return allowedSchema.safeParse(await this.#send({ method: "POST", path, body })).success;
     };
     return (await mayCreate("", "namespaces")) && mayCreate("apps", "deployments");
+  }
+
+  retire(live: PlainObject, project: PlainObject): Promise<void> {
+    return retireObject(this.#send, live, project);
   }
 
   remove({ path }: Located, live: PlainObject): Promise<void> {

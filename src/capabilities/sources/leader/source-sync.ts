@@ -13,6 +13,7 @@ import { type PlainObject, plainObjectSchema } from "#api/rules/manifests/manife
 import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
 import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { shortRevision } from "#api/rules/manifests/short-revision.ts";
+import { listEarlierNames } from "#capabilities/compose/contract/former-names.ts";
 import { sealProject } from "#capabilities/compose/contract/seal-project.ts";
 import { parseWorkloads, workloadKinds } from "#capabilities/compose/contract/workload-data.ts";
 import { projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
@@ -197,15 +198,19 @@ export class SourceSync {
     return new SourceObjects(this.#ports.actAs({ namespace, name: spec.serviceAccountName }), author, signal);
   }
 
+  #readFleet(signal: AbortSignal) {
+    return async (request: ApiRequest) => successBody(await this.#context.client.transport.request(request, signal));
+  }
+
   #applySnapshot(source: ManifestSource, snapshot: Snapshot, signal: AbortSignal): Promise<Round> {
-    const { client, clock, informers } = this.#context;
+    const { clock, informers } = this.#context;
     const { namespace = "" } = source.metadata;
     const author = source.spec.git ? `commit ${shortRevision(snapshot.revision)}` : `source ${source.metadata.name}`;
     let pausedMs = clock.monotonicMs();
     const options = {
       source,
       objects: this.#actAsAccount(source, author, signal),
-      readFleet: async (request: ApiRequest) => successBody(await client.transport.request(request, signal)),
+      readFleet: this.#readFleet(signal),
       sourceAt: (key: string) => informers.for(manifestSourceResource).cache.get(key),
       settled: this.#settled,
       variables: snapshot.variables ?? [],
@@ -268,7 +273,8 @@ export class SourceSync {
       const salt = await this.#salts.find(project, kept === undefined, signal);
       if (kept !== undefined) held.set(key, new Set(running.map(({ service }) => service)));
       projects.push(kept ?? (await buildProjectRecord(project, salt)));
-      const facts = { live, isSpared: () => !source.spec.prune, description };
+      const names = await listEarlierNames(this.#readFleet(signal), key, live);
+      const facts = { live: [...live, ...names], isSpared: () => !source.spec.prune, description };
       objects = await finishProject(objects, key, salt, (own) =>
         kept === undefined ? sealProject(own, facts) : keepDigests(sealProject(own, facts), live),
       );

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { ApiError } from "#api/api-error.ts";
 import { pathOfObject } from "#api/api-path.ts";
 import { isPlainObject } from "#api/meta/schema.ts";
-import { findObject, formatPlainName, mergePatch } from "#api/requests/plain-objects.ts";
+import { findObject, formatPlainName } from "#api/requests/plain-objects.ts";
 import { recreateObject } from "#api/requests/recreate-object.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { applyOrderOf, makesPods } from "#api/rules/manifests/plan-prune.ts";
@@ -12,8 +12,8 @@ import type { RequestSession } from "#api/typed-requests.ts";
 import { warn } from "#api/typed-requests.ts";
 import { withinNamespaceQuery } from "#api/within-namespace.ts";
 import { limitsPods } from "#capabilities/backups/contract/restorable-objects.ts";
-import { hasSameFiles, keptFilesManager, patchPreviousFiles } from "#capabilities/compose/contract/kept-history.ts";
-import { findTrust, readTrust, recordTrust } from "#capabilities/compose/contract/trusted-files.ts";
+import { hasSameFiles, nameRestoredFiles, writeFiles } from "#capabilities/compose/contract/kept-files.ts";
+import { findTrust, recordTrust } from "#capabilities/compose/contract/trusted-files.ts";
 import { isClaimObject } from "#capabilities/compose/contract/workload-data.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { sameJson } from "#lib/same-json.ts";
@@ -29,22 +29,16 @@ export async function findOtherFiles(
   return file === undefined || present === undefined || hasSameFiles(file, present) ? undefined : present;
 }
 
-/** Makes the deleted files the previous version of the `present` ones, so that an undo returns to them. */
-export async function keepAsPreviousFiles(
+/** Keeps the deleted files beside the present ones, so that an undo returns to them. They go with the present ones. */
+export async function keepRestoredFiles(
   { request }: RequestSession,
   deleted: DeletedApplication,
-  present: PlainObject,
+  { apiVersion, kind, metadata: { name = "", uid = "" } }: PlainObject,
 ): Promise<void> {
   const file = findFile(deleted);
   if (file === undefined) return;
-  const trust = { ...(await readTrust(request, present)), previous: (await findTrust(deleted.home, file)).present };
-  const { resourceVersion } = present.metadata;
-  const body = { metadata: { resourceVersion }, data: patchPreviousFiles(present, file) };
-  await recordTrust(
-    request,
-    await mergePatch(request, pathOfObject(present), body, { fieldManager: keptFilesManager }),
-    trust,
-  );
+  const metadata = { name: nameRestoredFiles(name), ownerReferences: [{ apiVersion, kind, name, uid }] };
+  await recordTrust(request, [await writeFiles(request, file, metadata)], await findTrust(deleted.home, file));
 }
 
 /**
@@ -73,7 +67,7 @@ export async function recreateObjects(
       const created = await findObject(session.request, pathOfObject(object));
       // Files that a user of the namespace may have written stay untrusted.
       if (created !== undefined && sameJson(created["data"], object["data"]))
-        await recordTrust(session.request, created, await findTrust(home, object));
+        await recordTrust(session.request, [created], await findTrust(home, object));
     } catch (thrown) {
       failed.push(object);
       const isRefused = isLimited && thrown instanceof ApiError && thrown.reason === "Forbidden";

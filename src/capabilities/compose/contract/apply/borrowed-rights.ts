@@ -47,7 +47,8 @@ export async function findBorrowedRights(session: RequestSession, project: Untru
     const found = result === undefined ? [] : describeGains(findLive(object), result, refusal);
     gains.push(...found.map((gain) => `The ${object.kind} ${object.metadata.name} ${gain}.`));
     if (isBeyond) beyond.add(object);
-    hasChanges ||= !hasSameContent(result, findLive(object));
+    // The Project has only digests and names, which also change with a comment.
+    hasChanges ||= object.kind !== "Project" && !hasSameContent(result, findLive(object));
   }
   // Not only Secrets count: a decrypted value may stand in a setting, such as a path or a host name.
   if (hasChanges)
@@ -82,7 +83,7 @@ async function tryApply({ request }: RequestSession, object: PlainObject): Promi
   }
 }
 
-function hasSameContent(result: PlainObject | undefined, live: PlainObject | undefined): boolean {
+export function hasSameContent(result: PlainObject | undefined, live: PlainObject | undefined): boolean {
   const readContent = ({ metadata: { labels, annotations }, status: _, ...fields }: PlainObject) => ({
     ...fields,
     metadata: { labels, annotations },

@@ -10,16 +10,18 @@ import { matchesRequirements } from "#api/selectors/label-selector.ts";
 import { parseLabelSelector } from "#api/selectors/parse-label-selector.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
 import { warn } from "#api/typed-requests.ts";
+import { assert } from "#lib/assert.ts";
 import type { ConvertOptions } from "../convert/conversion.ts";
 import type { Converted } from "../convert/convert-project.ts";
 import { adaptProjectToNamespace, type FitOptions, findServiceNames } from "../convert/fit-project.ts";
 import { keepServices, type ServiceChoice } from "../convert/some-services.ts";
-import { keepProject } from "../kept-project.ts";
-import { sealProject } from "../seal-project.ts";
+import { listEarlierNames } from "../former-names.ts";
+import { createFilesNamer, keepProject } from "../kept-files.ts";
+import { isProjectObject, sealProject } from "../seal-project.ts";
 import { parseWorkloads } from "../workload-data.ts";
 import { chooseSalt, withSalt } from "./choose-salt.ts";
 import { refuseDataLoss, warnOfVolumesElsewhere } from "./data-loss.ts";
-import { findLeftovers } from "./leftovers.ts";
+import { findLeftovers, type Leftovers, retireLeftovers } from "./leftovers.ts";
 import { readLiveObjects } from "./live-objects.ts";
 import {
   findForbiddenNamespace,
@@ -47,6 +49,8 @@ export interface PlanOptions extends Partial<Omit<FitOptions, "live">> {
   readonly namespaceAdvice?: string;
   /** False for kept files that a user of the namespace may have written: see `findBorrowedRights`. */
   readonly isTrusted?: boolean;
+  /** Whether to say nothing of the objects that stay although they have left the file. */
+  readonly isBrief?: boolean | undefined;
   /** Describes the revision. */
   readonly description?: string | undefined;
   /** Builds the images, once the project is known to fit. Returns their versions by their full names. */
@@ -62,7 +66,7 @@ export interface ProjectPlan {
   /** With `isPreview`, it only prints what it would do. */
   prepare(isPreview: boolean): Promise<void>;
   findLeftovers(): Promise<readonly PlainObject[]>;
-  /** Starts what is stopped, and keeps the files. Not for a preview. */
+  /** Retires the leftovers that boards need, starts what is stopped, and keeps the files. Not for a preview. */
   finish(): Promise<void>;
 }
 
@@ -94,21 +98,31 @@ export async function planProject(
   const scope = parseLabelSelector(converted.selector);
   const isSpared = ({ metadata }: PlainObject) =>
     !scope.ok || !matchesRequirements(scope.requirements, metadata.labels);
+  const secret = source.buildSecret(converted, builds === undefined ? {} : { builds });
+  const nameFiles = await createFilesNamer(session, secret, live.find(isProjectObject));
+  const earlierNames = await listEarlierNames(session.request, converted.key, live);
   const allowed = sealProject(
     converted.objects.filter(({ object }) => object.kind !== forbidden?.kind),
-    { live, isSpared, description },
+    { live: [...live, ...earlierNames], isSpared, description, nameFiles },
   );
   const objects = allowed.map(({ object }) => object);
   const workloads = parseWorkloads(live).flatMap(({ project, object }) => (project === converted.key ? object : []));
+  const project = objects.find(isProjectObject);
+  assert(project !== undefined, "every conversion has a Project");
+  let leftovers: Leftovers = { remove: [], retire: [] };
   return {
     converted: { ...converted, objects: allowed },
     workloads,
     prepare: (isPreview) => repeatFailedRuns(session, converted.namespace, objects, isPreview),
-    findLeftovers: () => findLeftovers(session, converted, fieldManager),
+    async findLeftovers() {
+      const explain = options.isBrief ? () => {} : session.io.err;
+      leftovers = await findLeftovers(session, { ...converted, objects }, fieldManager, explain);
+      return leftovers.remove;
+    },
     async finish() {
+      await retireLeftovers(session.request, project, leftovers);
       await startStoppedWorkloads(session, objects, workloads);
-      const secret = source.buildSecret(converted, builds === undefined ? {} : { builds });
-      await keepFiles(session, secret, options.isTrusted ?? true);
+      await keepFiles(session, secret, options.isTrusted ?? true, project);
     },
   };
 }
@@ -144,9 +158,9 @@ async function startStoppedWorkloads(
 }
 
 /** Only warns if the Secret is refused, because the project runs without it. */
-async function keepFiles(session: RequestSession, secret: PlainObject, isTrusted: boolean): Promise<void> {
-  await keepProject(session.request, secret, isTrusted).catch((error: unknown) => {
+async function keepFiles(session: RequestSession, secret: PlainObject, isTrusted: boolean, project: PlainObject) {
+  await keepProject(session.request, secret, isTrusted, project).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
-    warn(session.io, `the dashboard cannot show this version of the Compose file: ${error.message}`);
+    warn(session.io, `the Compose file is not kept, so neither an edit nor an undo can use it: ${error.message}`);
   });
 }

@@ -1,5 +1,5 @@
-/** Plans the NetworkPolicy that connects a Compose service with the other projects on its networks. */
-import type { NetworkPolicyPeer } from "#api/kinds/networking/network-policy.ts";
+/** Plans the NetworkPolicy that connects a Compose service with the other projects and revisions on its networks. */
+import type { NetworkPolicy, NetworkPolicyPeer } from "#api/kinds/networking/network-policy.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { isNamedAfterNamespace } from "../../contract/networks.ts";
 import type { Member } from "./members.ts";
@@ -22,16 +22,18 @@ export function describeMissedNetworks(member: Member, namesakes: readonly Membe
 
 /**
  * Returns the policy's spec; undefined if the project's own policy is enough. `peers` are the members of all the
- * service's networks, including itself.
+ * service's networks, including itself. The `own` policy has the services of one file, but boards may run other revisions.
  */
-export function planSharedNetworks(member: Member, peers: readonly Member[]) {
+export function planSharedNetworks(member: Member, peers: readonly Member[], own: NetworkPolicy) {
+  const admitted = own.spec.ingress?.[0]?.from?.[0]?.podSelector?.matchExpressions?.[0]?.values;
+  const isOfOtherRevision = ({ app }: Member) => admitted?.includes(app) === false;
   const isOfOtherProject = ({ namespace, service }: Member) =>
     namespace !== member.namespace ||
     service.metadata.labels?.[projectLabel] !== member.service.metadata.labels?.[projectLabel];
   const isInternal = member.networks.every(({ internal }) => internal);
   // The converter cannot see that an external network is internal.
   const isInternalByOwner = isInternal && member.networks.some(({ scope }) => scope === "external");
-  if (!isInternalByOwner && !peers.some(isOfOtherProject)) return undefined;
+  if (!isInternalByOwner && !peers.some(isOfOtherProject) && !peers.some(isOfOtherRevision)) return undefined;
   const byNamespace = Map.groupBy(peers, ({ namespace }) => namespace);
   const selectors = [...byNamespace.keys()].sort().map((namespace): NetworkPolicyPeer => {
     const values = [...new Set(byNamespace.get(namespace)?.map(({ app }) => app))].sort();

@@ -1,5 +1,5 @@
-/** Keeps a NetworkPolicy for each Compose service that shares a network with another project. */
-import { networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
+/** Keeps a NetworkPolicy for each Compose service that shares a network with another project or revision. */
+import { type NetworkPolicy, networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
 import { type Service, serviceResource } from "#api/kinds/service.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { type Controller, done, type Outcome } from "#client/controller.ts";
@@ -31,13 +31,13 @@ export function sharedNetworksController(context: ControllerContext): Controller
     listNetworkNames(service).flatMap((name) => servicesByNetworkName.get(name));
 
   /** Plans the member's policy, and reports the networks that it has missed. */
-  function planMember(member: Member) {
+  function planMember(member: Member, own: NetworkPolicy) {
     const namesakes = listMembers(findNamesakes(member.service));
     for (const message of describeMissedNetworks(member, namesakes))
       recorder.record(member.service, { type: "Warning", reason: "NetworkNotShared", message });
     const joined = new Set(member.networks.map(formatNetworkKey));
     const peers = namesakes.filter(({ networks }) => networks.some((each) => joined.has(formatNetworkKey(each))));
-    return planSharedNetworks(member, peers);
+    return planSharedNetworks(member, peers, own);
   }
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
@@ -45,8 +45,8 @@ export function sharedNetworksController(context: ControllerContext): Controller
       one.service.metadata.name.localeCompare(other.service.metadata.name),
     );
     // Only extend the project's own policy. The right to write a Service must not be enough to open or close pods.
-    const isIsolated = policies.cache.get(replaceSuffix(key, suffix, projectPolicySuffix)) !== undefined;
-    const spec = member && isIsolated ? planMember(member) : undefined;
+    const isolation = policies.cache.get(replaceSuffix(key, suffix, projectPolicySuffix));
+    const spec = member && isolation && planMember(member, isolation);
     const stored = policies.cache.get(key);
     const isOwn = stored === undefined || controllerOf(stored)?.kind === serviceResource.kind;
     if (member === undefined || spec === undefined) {

@@ -36,8 +36,14 @@ export function findReplacedRevision(
   own: ProjectRevision,
 ): ProjectRevision | undefined {
   return all.findLast(
-    ({ number, object }) => number < own.number && object.metadata.annotations?.[failureAnnotation] === undefined,
+    ({ number, object }) =>
+      number <= findReplacedNumber(own) && object.metadata.annotations?.[failureAnnotation] === undefined,
   );
+}
+
+/** A restored Project may have replaced its own number. */
+export function findReplacedNumber({ number, replaces = number }: ProjectRevision): number {
+  return Math.min(replaces, number - 1);
 }
 
 export function compareServices(before: ProjectRevision | undefined, after: ProjectRevision): ServiceChanges {
@@ -102,7 +108,7 @@ export async function addServiceChanges(
 }
 
 /** Finds a version among the ControllerRevisions and ReplicaSets of the services. */
-function findServiceRevision(
+export function findServiceRevision(
   kept: readonly PlainObject[],
   service: string,
   version: string | undefined,

@@ -32,6 +32,8 @@ export interface ProjectView {
   readonly workloads: readonly PlainObject[];
   /** The services that the last apply has not reached. */
   readonly unapplied: readonly string[];
+  /** Whether the current revision has what the Project and its services have now. */
+  readonly isMade: boolean;
   /** Whether the fleet has yet to take up a change of the Project or of a service. */
   readonly isPending: boolean;
   readonly broken: BrokenServices;
@@ -52,8 +54,9 @@ export function createProjectReader(send: SendRequest): (object: PlainObject) =>
     const unapplied = listUnappliedServices(project, find);
     const set = current && listGlobalServices(current.template).length > 0 ? projectAsSet(project) : undefined;
     const isSeen = set === undefined || (status.observedGeneration ?? 0) >= (metadata.generation ?? 0);
-    const isPending = !isSeen || unapplied.length > 0 || !current || !isMadeOf(current, project, workloads);
-    return { set, revisions, current, workloads, unapplied, isPending, broken: readBrokenServices(project) };
+    const isMade = unapplied.length === 0 && current !== undefined && isMadeOf(current, project, workloads);
+    const isPending = !isSeen || !isMade;
+    return { set, revisions, current, workloads, unapplied, isMade, isPending, broken: readBrokenServices(project) };
   };
 }
 

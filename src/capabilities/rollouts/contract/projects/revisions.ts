@@ -31,7 +31,12 @@ export const listGlobalServices = memoize(
   (template: PodTemplateSpec): readonly ServiceVersion[] => globalServices.read(template).value ?? [],
 );
 
-const recordSchema = z.object({ applied: z.object(appliedShape), replicated: z.array(serviceVersionSchema) });
+const recordSchema = z.object({
+  applied: z.object(appliedShape),
+  replicated: z.array(serviceVersionSchema),
+  /** The number of the revision that was current before. After an undo, that is not the one before this in the history. */
+  replaces: z.number().optional(),
+});
 
 /** What a revision has beside its template: the Project's spec of that time, and the versions of its Deployments. */
 export type RevisionRecord = z.infer<typeof recordSchema>;

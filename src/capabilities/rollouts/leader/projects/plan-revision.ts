@@ -103,7 +103,10 @@ export function buildRevision(group: ProjectGroup, { services, ...record }: Cand
       labels: { [podProjectLabel]: project.metadata.name, [hashLabel]: version },
       ownerReferences: [controllerReference(project)],
     },
-    data: { ...revisionData(template), ...JSON.parse(JSON.stringify(record)) },
+    data: {
+      ...revisionData(template),
+      ...JSON.parse(JSON.stringify({ ...record, replaces: project.spec.current?.revision })),
+    },
     revision,
   };
 }

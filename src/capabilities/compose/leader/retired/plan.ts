@@ -1,0 +1,61 @@
+/** Decides about the objects that a Project owns: those of its retired services, and the files of its revisions. Pure. */
+
+import type { Pod } from "#api/kinds/pod.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
+import { projectVersionOf } from "#capabilities/rollouts/contract/projects/board-copies.ts";
+import type { Project } from "#capabilities/rollouts/contract/projects/project.ts";
+import { listGlobalServices, type ProjectRevision } from "#capabilities/rollouts/contract/projects/revisions.ts";
+import type { RolloutStatus } from "#capabilities/rollouts/contract/rollout-state.ts";
+import { appNameLabel, keptSecretType } from "../../contract/annotations.ts";
+
+export interface ProjectFacts {
+  readonly project: Project;
+  readonly revisions: readonly ProjectRevision[];
+  readonly status: RolloutStatus | undefined;
+  /** The pods of its global services. */
+  readonly pods: readonly Pod[];
+  /** The names of its services that are Jobs, which it does not list. */
+  readonly jobs: readonly string[];
+}
+
+export type Fate = "keep" | "release" | "delete";
+
+export function planOwnedObjects<T extends ApiObject>(facts: ProjectFacts, owned: readonly T[]): Map<T, Fate> {
+  const { project, revisions, jobs } = facts;
+  const used = listUsedRevisions(facts);
+  const decide = (object: ApiObject): Fate => {
+    const { kind, metadata } = object;
+    if ("type" in object && object.type === keptSecretType) {
+      const isNamed = [project.spec, ...revisions.map(({ applied }) => applied)].some(
+        ({ files }) => files === metadata.name,
+      );
+      return isNamed || used === undefined ? "keep" : "delete";
+    }
+    const service = metadata.labels?.[appNameLabel];
+    if (service === undefined) return "keep";
+    const isWorkload = kind === "DaemonSet" || kind === "Deployment";
+    const isListed = project.spec.services.some(
+      (entry) => entry.name === service && (!isWorkload || entry.kind === kind),
+    );
+    if (isListed || (!isWorkload && jobs.includes(service))) return "release";
+    const needs = ({ template, replicated }: ProjectRevision) =>
+      (kind === "Deployment" ? replicated : listGlobalServices(template)).some(({ name }) => name === service);
+    return used === undefined || used.some(needs) ? "keep" : "delete";
+  };
+  return new Map(owned.map((object) => [object, decide(object)]));
+}
+
+/** Lists the revisions whose version a board runs, or may have to run. Undefined if one of them is not known. */
+function listUsedRevisions({ project, revisions, status, pods }: ProjectFacts): ProjectRevision[] | undefined {
+  const current = revisions.find(({ number }) => number === project.spec.current?.revision);
+  if (current === undefined || status?.version !== current.version) return undefined;
+  const versions = new Set([
+    current.version,
+    ...pods.map(projectVersionOf),
+    ...Array.from(readBoardPins(project).values(), ({ version }) => version),
+    ...[status.good, ...(status.failures ?? []).map(({ returnsTo }) => returnsTo)].filter(Boolean),
+  ]);
+  const used = revisions.filter(({ version }) => versions.has(version));
+  return new Set(used.map(({ version }) => version)).size === versions.size ? used : undefined;
+}

@@ -1,0 +1,112 @@
+/** Deletes what a Project owns when no revision needs it, and releases a retired service that the Project lists again. */
+
+import { controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { jobResource } from "#api/kinds/batch/job.ts";
+import { configMapResource } from "#api/kinds/config-map.ts";
+import { ingressResource } from "#api/kinds/networking/ingress.ts";
+import { networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
+import { podResource } from "#api/kinds/pod.ts";
+import { secretResource } from "#api/kinds/secret.ts";
+import { serviceResource } from "#api/kinds/service.ts";
+import type { ApiObject } from "#api/meta/object-meta.ts";
+import { controllerOf } from "#api/meta/owner.ts";
+import type { AnyResource, Resource } from "#api/resource.ts";
+import { podProjectLabel } from "#capabilities/rollouts/contract/projects/membership.ts";
+import { type Project, projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
+import { readProjectRevision } from "#capabilities/rollouts/contract/projects/revisions.ts";
+import { rolloutStateResource } from "#capabilities/rollouts/contract/rollout-state.ts";
+import { type Controller, done, type Outcome } from "#client/controller.ts";
+import type { ControllerContext } from "#client/controller-context.ts";
+import { defineController, watch } from "#client/define-controller.ts";
+import { objectKey } from "#client/object-cache.ts";
+import { indexByControllerUid } from "#controllers/indexes.ts";
+import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
+import { planOwnedObjects } from "./plan.ts";
+
+const ownedResources: readonly AnyResource[] = [
+  daemonSetResource,
+  deploymentResource,
+  ingressResource,
+  serviceResource,
+  networkPolicyResource,
+  secretResource,
+  configMapResource,
+];
+
+/** Debounce time for the pods of a rollout. */
+const gatherMs = 1_000;
+
+const listKeysBy = (label: string) => (object: ApiObject) => {
+  const name = object.metadata.labels?.[label];
+  return name === undefined ? [] : [`${object.metadata.namespace}/${name}`];
+};
+const listKeysOfPod = listKeysBy(podProjectLabel);
+const listKeysOfJob = listKeysBy(projectLabel);
+
+function listOwnerKeys({ object }: { readonly object: ApiObject }): string[] {
+  const owner = controllerOf(object);
+  return owner?.kind === projectResource.kind ? [`${object.metadata.namespace}/${owner.name}`] : [];
+}
+
+export function retiredServicesController(context: ControllerContext): Controller {
+  const { client, informers } = context;
+  const projects = informers.for(projectResource).cache;
+  const pods = informers.for(podResource).cache.indexBy(listKeysOfPod);
+  const jobs = informers.for(jobResource).cache.indexBy(listKeysOfJob);
+  const listOwned = <T extends ApiObject>(resource: Resource<T>, { metadata }: Project) =>
+    informers
+      .for(resource)
+      .cache.indexBy(indexByControllerUid)
+      .get(metadata.uid ?? "");
+
+  function planChanges(project: Project) {
+    const key = objectKey(project);
+    const owned = new Map(
+      ownedResources.flatMap((resource) => listOwned(resource, project).map((object) => [object, resource] as const)),
+    );
+    const facts = {
+      project,
+      revisions: listOwned(controllerRevisionResource, project).map(readProjectRevision),
+      status: listOwned(rolloutStateResource, project)[0]?.status,
+      pods: pods.get(key),
+      jobs: jobs.get(key).flatMap(({ metadata }) => metadata.labels?.[appNameLabel] ?? []),
+    };
+    const fates = planOwnedObjects(facts, [...owned.keys()]);
+    return Array.from(owned, ([object, resource]) => ({ object, resource, fate: fates.get(object) })).filter(
+      ({ fate }) => fate !== "keep",
+    );
+  }
+
+  async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
+    const cached = projects.get(key);
+    if (cached === undefined || planChanges(cached).length === 0) return done;
+    // An apply writes the Project first, but the caches of the other kinds may be ahead of this one.
+    const project = await client.find(projectResource, cached.metadata, signal);
+    for (const { object, resource, fate } of project === undefined ? [] : planChanges(project)) {
+      const { uid, ownerReferences = [] } = object.metadata;
+      const metadata = { uid, ownerReferences: ownerReferences.filter(({ controller }) => !controller) };
+      if (fate === "delete") await client.remove(resource, object, { propagationPolicy: "Background" }, signal);
+      else await client.mergePatch(resource, object.metadata, { metadata }, signal);
+    }
+    return done;
+  }
+
+  return defineController(context, {
+    name: "retired-services",
+    watches: [
+      watch(informers.for(projectResource), (change) =>
+        change.type === "updated" && change.old.metadata.generation === change.object.metadata.generation
+          ? []
+          : [change.key],
+      ),
+      ...[...ownedResources, controllerRevisionResource, rolloutStateResource].map((resource: AnyResource) =>
+        watch(informers.for(resource), listOwnerKeys),
+      ),
+      watch(informers.for(podResource), ({ object }) => listKeysOfPod(object), gatherMs),
+      watch(informers.for(jobResource), ({ object }) => listKeysOfJob(object)),
+    ],
+    reconcile,
+  });
+}

@@ -1,0 +1,270 @@
+/** Applies and undos of a Compose project with global services, with the real controllers and simulated boards. */
+
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import type { ApiRequest, ApiTransport } from "#api/exchange.ts";
+import { listOwnSiblingGroups, readOwnCopies } from "#capabilities/compose/contract/siblings.ts";
+import { describeCommit } from "#capabilities/compose/linux/describe-commit.ts";
+import { administrator, type Loose } from "#test/support/apiserver/test-api.ts";
+import { aService } from "#test/support/capabilities/names/board/services.ts";
+import { ProjectFleet } from "#test/support/capabilities/rollouts/leader/projects/project-fleet.ts";
+import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { changeFiles } from "#test/support/git-server.ts";
+
+let fleet: ProjectFleet;
+let home: string;
+/** The requests that end a command, as a dropped link does. */
+let isCut: (request: ApiRequest) => boolean;
+
+beforeEach(async () => {
+  fleet = await ProjectFleet.start();
+  await fleet.base.setPolicy({
+    stages: [
+      { name: "first", count: 1, waitSeconds: 2 },
+      { name: "rest", waitSeconds: 0 },
+    ],
+    deadlineSeconds: 10,
+  });
+  home = mkdtempSync(join(tmpdir(), "bramble-revisions-"));
+  isCut = () => false;
+});
+afterEach(async () => {
+  rmSync(home, { recursive: true });
+  await fleet.small.stop();
+});
+
+function bramble(line: string) {
+  const { test } = fleet.small;
+  const real = test.api.asTransport(administrator);
+  const api: ApiTransport = {
+    watch: (...given) => real.watch(...given),
+    request: (request) => (isCut(request) ? Promise.reject(new Error("the link is down")) : real.request(request)),
+  };
+  return brambleCommand(line, {
+    actions: { connect: async () => connectionTo(api), describeCommit },
+    nowMs: test.clock.nowMs(),
+    meanwhile: (ms) => fleet.small.pass(ms),
+  });
+}
+
+/** Runs a command that must succeed, and returns all its output. */
+async function run(line: string): Promise<string> {
+  const { code, out, err } = await bramble(line);
+  expect(code, err).toBe(0);
+  return out + err;
+}
+
+/** A text is the image of a global service. */
+type Services = Readonly<Record<string, string | object>>;
+
+function write(services: Services): void {
+  const common = { deploy: { mode: "global", labels: { "bramble.io/rollout-policy": "careful" } } };
+  const entries = Object.entries(services).map(([name, own]) => [
+    name,
+    { ...common, ...(typeof own === "string" ? { image: own } : own) },
+  ]);
+  changeFiles(home, {
+    "compose.yaml": JSON.stringify({ name: "shop", services: Object.fromEntries(entries) }, null, 1),
+  });
+}
+
+function up(services: Services, words = ""): Promise<string> {
+  write(services);
+  return run(`compose -f ${home} up ${words}`);
+}
+
+const get = async (words: string): Promise<Loose> => JSON.parse((await bramble(`get ${words} -n shop -o json`)).out);
+const listNames = async (kinds: string): Promise<string[]> =>
+  (await get(kinds)).items.map(({ metadata }: Loose) => metadata.name);
+const readNumber = async () => (await get("project shop")).spec.current.revision;
+const until = (what: string, holds: () => Promise<boolean>) => fleet.small.until(what, holds);
+
+/** Waits until the boards run these, and the rollout has ended. */
+async function settles(...boards: readonly string[]): Promise<void> {
+  await fleet.runs(...boards);
+  const path = "/apis/bramble.io/v1/namespaces/shop/rolloutstates/project.shop";
+  await until("the rollout has ended", async () =>
+    /Complete|Undone/.test((await fleet.small.test.get(path)).body.status?.phase),
+  );
+  await fleet.small.pass(1_500);
+}
+
+const isWriteOf = (name: string) => (request: ApiRequest) =>
+  request.method === "PATCH" && request.path.endsWith(`/daemonsets/${name}`) && request.query?.["dryRun"] === undefined;
+
+/** Lists the Services at which `caller` finds `name` on a board. */
+async function resolveOn(board: string, caller: string, name: string): Promise<string[]> {
+  const copies = readOwnCopies((await fleet.base.pods()).filter(({ spec }) => spec.nodeName === board));
+  const offers = ({ metadata }: Loose) =>
+    listOwnSiblingGroups(aService(metadata), copies).some(
+      ({ callers, names }) => callers.includes(caller) && names.includes(name),
+    );
+  return (await get("services")).items.filter(offers).map(({ metadata }: Loose) => metadata.name);
+}
+
+it("says what has changed and which revision that is, and gives a warning once", async () => {
+  const git = (...words: string[]) =>
+    execFileSync("git", ["-C", home, "-c", "user.name=a", "-c", "user.email=a@b", ...words]).toString();
+  const till = { image: "v1", logging: { driver: "syslog" } };
+  write({ db: "v1", till });
+  git("init", "--quiet");
+  git("add", ".");
+  git("commit", "--quiet", "--message=Open the shop");
+  const commit = git("log", "--format=%h").trim();
+  expect(await up({ db: "v1", till })).toMatch(
+    new RegExp(
+      `^db added\\ntill added\\nshop is now at revision 1 \\(${commit} Open the shop\\)\\nWarning: .*syslog.*\\n$`,
+    ),
+  );
+  expect(await up({ db: "v1", till })).toBe(`shop stays at revision 1 (${commit} Open the shop)\n`);
+  expect(await up({ cache: "v1", screen: "v1", till })).toBe(
+    `cache added\ndb removed\nscreen added\nshop is now at revision 2 (${commit}-dirty Open the shop)\n`,
+  );
+  expect(await up({ cache: "v2", screen: "v1", till }, "-m Faster")).toBe(
+    "cache changed\nshop is now at revision 3 (Faster)\n",
+  );
+});
+
+it("changes no board while an apply is interrupted, and keeps the other services through `up SERVICE` and `down SERVICE`", async () => {
+  await up({ db: "v1", till: "v1" });
+  await settles("db=v1 till=v1");
+  isCut = isWriteOf("till");
+  write({ db: "v2", till: "v2" });
+  expect((await bramble(`compose -f ${home} up`)).code).toBe(1);
+  isCut = () => false;
+  expect(await run(`compose -f ${home} up db`)).toContain("the last apply has not reached till");
+  await fleet.small.pass(10_000);
+  expect([...fleet.base.reached.keys()]).toEqual(["v1"]);
+  expect(await run("rollout undo app/shop")).toContain("rolled back to revision 1");
+  await up({ db: "v3", till: "v3" }, "till");
+  await settles("db=v1 till=v3");
+  await run(`compose -f ${home} down db`);
+  await until("db has left the revision", async () => (await readNumber()) === 3);
+  await settles("till=v3");
+  await run(`compose -f ${home} down`);
+  await until("nothing is left", async () => (await listNames("projects,daemonsets,secrets,services")).length === 0);
+});
+
+it("keeps a renamed service for a pinned board, with its values, policies and names, and deletes it afterwards", async () => {
+  const withAliases = (...aliases: string[]) => ({ image: "v1", networks: { default: { aliases } } });
+  await up({ cache: withAliases("fast"), db: { image: "v1", environment: ["A=1"] }, till: "v1" });
+  await settles("cache=v1 db=v1 till=v1");
+  await run("rollout pin app/shop --board b2");
+  await up({ cache: "v1", store: withAliases("db"), screen: "v1" });
+  await settles("cache=v1 screen=v1 store=v1", "cache=v1 db=v1 till=v1");
+  await up({ cache: "v1", store: withAliases("db"), screen: "v1" });
+  const all = "daemonsets,services,secrets,networkpolicies";
+  expect(await listNames(all)).toEqual(
+    expect.arrayContaining(["db", "db-address", "db-environment", "db-networks", "till"]),
+  );
+  expect(
+    (await get("networkpolicy cache-shared-networks")).spec.ingress[0].from[0].podSelector.matchExpressions[0].values,
+  ).toContain("till");
+  expect(await resolveOn("b2", "cache", "db")).toEqual(["db-address"]);
+  expect(await resolveOn("b1", "cache", "db")).toEqual(["store-address"]);
+  expect(await resolveOn("b2", "till", "fast")).toEqual(["cache-address"]);
+  expect(await resolveOn("b1", "screen", "fast")).toEqual([]);
+  await run("suspend app/shop");
+  await fleet.small.pass(1_000);
+  expect(await run("compose -p shop ps -q")).toBe("");
+  await run("resume app/shop");
+
+  await run("rollout unpin app/shop --board b2");
+  await settles("cache=v1 screen=v1 store=v1");
+  await until("they are deleted", async () => !(await listNames(all)).some((name) => /^(db|till)|shared/.test(name)));
+});
+
+it("releases a removed service when the fleet goes back, and tries again at the next apply, which keeps a pin and a pause", async () => {
+  await up({ db: "v1", till: "v1" }, "-m Good");
+  await settles("db=v1 till=v1");
+  await run("rollout pin app/shop --board b4");
+  for (const _ of ["first", "again"]) {
+    expect(await up({ till: { image: "crashes", environment: ["A=1"] } })).toMatch(
+      /^db removed\ntill changed\nshop is now at revision 2\n/,
+    );
+    await until("it is undone", async () => (await readNumber()) === 1);
+    await settles("db=v1 till=v1");
+    expect((await get("daemonsets,services")).items.filter(({ metadata }: Loose) => metadata.ownerReferences)).toEqual(
+      [],
+    );
+    expect(await resolveOn("b1", "db", "till")).toEqual(["till-address"]);
+  }
+  await run("rollout pause app/shop");
+  await up({ till: "v2" });
+  expect(Object.keys((await get("project shop")).metadata.annotations)).toEqual(
+    expect.arrayContaining(["bramble.io/pinned-boards", "bramble.io/rollout-paused"]),
+  );
+  expect(await run("rollout undo app/shop")).toContain("rolled back to revision 1 (Good)");
+});
+
+it("keeps a policy that a person has set, where the file has none", async () => {
+  const till = { image: "v1", deploy: { mode: "global" } };
+  await up({ till });
+  await run("annotate project shop -n shop --overwrite bramble.io/rollout-policy=careful");
+  await up({ till: { ...till, image: "v2" } });
+  expect((await get("project shop")).metadata.annotations["bramble.io/rollout-policy"]).toBe("careful");
+});
+
+it("keeps each board's own database while that service becomes a replicated one, and the reverse", async () => {
+  await up({ db: "v1", till: "v1" });
+  await settles("db=v1 till=v1");
+  await run("rollout pin app/shop --board b2");
+  await up({ db: { image: "central", deploy: {} }, till: "v1" });
+  const countImage = async (image: string) => (await fleet.base.images()).filter((each) => each === image).length;
+  await until("only b2 has its own", async () => (await countImage("v1")) === 5 && (await countImage("central")) === 1);
+  expect([await resolveOn("b2", "till", "db"), await resolveOn("b1", "till", "db")]).toEqual([["db--address"], []]);
+  const { items } = await get("endpointslices -l kubernetes.io/service-name=db-address");
+  expect(items.flatMap(({ endpoints }: Loose) => endpoints)).toHaveLength(1);
+
+  await run("rollout unpin app/shop --board b2");
+  await until("the DaemonSet is deleted", async () => !(await listNames("daemonsets")).includes("db"));
+  await run("rollout pin app/shop --board b2");
+  await up({ db: "v2", till: "v1" });
+  await until("three boards have their own", async () => (await countImage("v2")) === 3);
+  await fleet.small.pass(10_000);
+  expect(await countImage("central")).toBe(1);
+  await run("rollout unpin app/shop --board b2");
+  await settles("db=v2 till=v1");
+});
+
+it("returns files, values and templates to a revision, under its number, also after an interruption", async () => {
+  const till = (image: string, value: number) => ({ image, environment: [`A=${value}`], ports: [`808${value}:80`] });
+  await up({ db: "v1", till: till("v1", 1) });
+  await settles("db=v1 till=v1");
+  await up({ db: "v2", till: till("v2", 2) }, "--no-deps till");
+  await settles("db=v1 till=v2");
+  await up({ db: "v3", extra: "v3", till: till("v3", 3) });
+  await settles("db=v3 extra=v3 till=v3");
+  await run("set image daemonset/db db=v4 -n shop");
+  await settles("db=v4 extra=v3 till=v3");
+  expect(await run("rollout undo app/shop")).toBe("db: image v4 -> v3\napplication/shop rolled back to revision 3\n");
+  await settles("db=v3 extra=v3 till=v3");
+
+  isCut = isWriteOf("till");
+  expect((await bramble("rollout undo app/shop")).code).toBe(1);
+  isCut = () => false;
+  await fleet.small.pass(10_000);
+  expect(await readNumber()).toBe(3);
+  expect(await run("rollout undo app/shop")).toContain("rolled back to revision 2");
+  await settles("db=v1 till=v2");
+  expect([await readNumber(), atob((await get("secret till-environment")).data.A)]).toEqual([2, "2"]);
+
+  await run("rollout undo app/shop --to-revision 1");
+  await settles("db=v1 till=v1");
+  expect(await readNumber()).toBe(1);
+  expect(atob((await get("secret shop-compose-file")).data["compose.yaml"])).toContain("8081:80");
+  expect((await bramble("rollout undo app/shop --to-revision 9")).err).toContain("choose among 1, 2, 3, 4");
+  expect((await bramble("rollout undo app/shop")).err).toContain("has no earlier version");
+  expect(await up({ db: "v1", till: till("v1", 1) })).toBe("shop stays at revision 1\n");
+});
+
+it("deletes a revision's files with the last revision that names them", async () => {
+  for (let number = 1; number <= 13; number += 1) await up({ till: { image: "v1", "x-note": number } });
+  await fleet.small.pass(2_000);
+  const named = (await get("controllerrevisions")).items.flatMap(({ data }: Loose) => data.applied?.files ?? []);
+  expect(named).toHaveLength(11);
+  expect(await listNames("secrets")).toEqual(["shop-compose-file", ...named.sort()]);
+});
