@@ -285,3 +285,14 @@ it("lists revisions and pods only by their labels", async () => {
   await status();
   expect(unselected).toEqual([]);
 });
+
+it("undoes the application by a service's name, and says when a stop holds a revision", async () => {
+  await up({ till: "till:1", db: "db:1" });
+  await up({ till: "till:2", db: "db:2" });
+  expect(await run("rollout undo daemonset/db -n shop --yes")).toContain("db is a service of app/shop");
+  for (const board of fleet.small.boards.keys()) await runs(board, "db:1 till:1");
+  await run("compose -p shop stop db");
+  await run("set image daemonset/db db=db:3 -n shop");
+  expect(await status()).toContain("its rollout rests until you start db");
+  expect(await run("rollout history app/shop")).toMatch(/\n2 .* undone .*\n3 .* db: image db:1 -> db:3\n/);
+});

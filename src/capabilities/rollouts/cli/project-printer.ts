@@ -1,6 +1,7 @@
 /** Prints the news of an application for `bramble rollout status`: its revision, its boards and its replicated services. */
 
 import { readObject } from "#api/requests/plain-objects.ts";
+import { hasStopOrder } from "#api/rules/container-order.ts";
 import { revisionsOf } from "#api/rules/workload-revisions.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
@@ -47,7 +48,10 @@ export function createProjectPrinter(rollout: NamedRollout, watch: boolean): Pro
     });
   }
 
-  function explainWait(subject: string, { unapplied }: ProjectView): Progress {
+  function explainWait(subject: string, { unapplied, isMade, workloads }: ProjectView): Progress {
+    const stopped = isMade ? workloads.filter(hasStopOrder).map(({ metadata }) => metadata.name) : [];
+    if (stopped.length > 0)
+      return { isDone: false, line: `Waiting for ${subject}: its rollout rests until you start ${stopped.join(", ")}` };
     if (unapplied.length === 0)
       return { isDone: false, line: `Waiting for the fleet to take up the last change of ${subject}...` };
     if (incomplete.names !== `${unapplied}`) incomplete = { names: `${unapplied}`, sinceMs: io.nowMs() };

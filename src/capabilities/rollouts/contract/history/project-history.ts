@@ -3,7 +3,6 @@
 import type { ControllerRevision } from "#api/kinds/apps/controller-revision.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { listObjects } from "#api/requests/plain-objects.ts";
-import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
 import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
 import { failureAnnotation, templateHashLabel } from "#api/rules/deployment/names.ts";
@@ -77,10 +76,10 @@ export async function addServiceChanges(
   entries: readonly HistoryEntry[],
 ): Promise<readonly (HistoryEntry & { readonly services?: ServiceChanges })[]> {
   const all = listProjectRevisions(project, stored);
-  const { namespace, name } = project.metadata;
-  const query = { labelSelector: `${composeProjectLabel}=${name}` };
+  const { namespace } = project.metadata;
+  // The services' revisions have the labels of their pods, which do not name the Project.
   const lists = ["controllerrevisions", "replicasets"].map((resource) =>
-    listObjects(send, { resource, namespace }, query).catch(ignoreStatus(httpStatus.forbidden)),
+    listObjects(send, { resource, namespace }).catch(ignoreStatus(httpStatus.forbidden)),
   );
   const kept = (await Promise.all(lists)).flatMap((list) => list ?? []);
   const findIn = (revision: ProjectRevision | undefined, service: string) =>
@@ -103,7 +102,9 @@ export async function addServiceChanges(
       ...services.added.map((service) => describe(service, "added")),
       ...services.removed.map((service) => `${service} removed`),
     ];
-    return { ...entry, changeCause: own.applied.description, comparedWith: before?.number, changes, services };
+    const next = all.find(({ number }) => number === own.number + 1);
+    const fate = entry.fate === "replaced" && next && findReplacedNumber(next) < own.number ? "undone" : entry.fate;
+    return { ...entry, fate, changeCause: own.applied.description, comparedWith: before?.number, changes, services };
   });
 }
 
