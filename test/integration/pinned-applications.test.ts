@@ -146,15 +146,17 @@ it.each(["daemonset/till", "app/till --yes"])(
   },
 );
 
-it("says that a value does not reach a pinned board", async () => {
+it("says that a group's value does not reach a pinned board, and that its own does", async () => {
   await up(1, 1);
   await run("rollout pin app/shop --board b2");
   await fleet.pass(200);
   await run("label board b2 shop=north");
   const warning = "Pinned boards keep their earlier values until you unpin them: b2.";
   expect(await run("values set app/shop -c till A=1 --boards shop=north")).toContain(warning);
-  expect(await run("values show app/shop --board b2")).toContain(warning);
-  expect(await run("values set app/shop -c till A=2 --board b1")).not.toContain("Pinned");
+  expect(await run("values show app/shop --board b2")).toContain(
+    "On b2, the change of A waits until the board is unpinned.",
+  );
+  expect(await run("values set app/shop -c till A=2 --board b2")).toMatch(/^(?!.*Pinned).*This applies at once on b2/s);
   expect((await bramble("rollout pin shop --board b2")).err).toContain("`app/shop`");
 });
 

@@ -62,9 +62,13 @@ export class PodObserver {
     const worker = this.#worker;
     const inEngine = await this.containers.read();
     const containers = worker.unfinishedPod === undefined ? inEngine : await this.#singleRuns.complete(inEngine);
-    const observed = this.interruptions.markInterrupted(this.#ages.addAges(observePod(worker.uid, containers)));
+    let observed = this.interruptions.markInterrupted(this.#ages.addAges(observePod(worker.uid, containers)));
     const { pod } = worker;
-    return (pod && firstHookResult(this.#context.hooks, (each) => each.adjustObserved?.(pod, observed))) ?? observed;
+    for (const hooks of this.#context.hooks) {
+      const adjusted = pod && hooks.adjustObserved?.(pod, observed);
+      if (adjusted !== undefined) observed = await adjusted;
+    }
+    return observed;
   }
 
   /** Updates the probes and the verdicts, and records the containers that must not run again. */

@@ -1,4 +1,5 @@
 import { beforeEach, expect, it } from "vitest";
+import { addedVariables } from "#api/rules/added-variables.ts";
 import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { describeConnection } from "../streams/connect-options.ts";
 
@@ -110,4 +111,15 @@ it("refuses that user the values of a pod that reaches the board, but not those 
     (await create(`${core}/secrets`, { metadata: { name, labels, annotations }, stringData: { A: "b" } })).status;
   const variant = { "bramble.io/variant-of": "of-root" };
   expect([await write("of-root"), await write("for-b1", variant), await write("of-plain")]).toEqual([403, 403, 201]);
+});
+
+it("counts the added variables of such a pod as its values", async () => {
+  const add = (name: string) => ({
+    annotations: addedVariables.entry([{ container: "c", kind: "Secret", name, key: "LD_PRELOAD" }]),
+  });
+  await create(sets, { ...daemonSet(root), metadata: { name: "till", ...add("of-root") } }, administrator);
+  const written = await create(`${core}/secrets`, { metadata: { name: "of-root" }, stringData: { LD_PRELOAD: "x" } });
+  const renamed = await patch(`${sets}/till`, { metadata: add("mine") });
+  const labelled = await patch(`${sets}/till`, { metadata: { labels: { team: "a" } } });
+  expect([written.status, renamed.status, labelled.status]).toEqual([403, 403, 200]);
 });

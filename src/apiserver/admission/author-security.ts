@@ -11,6 +11,7 @@ import { isPodFinished } from "#api/kinds/pod-state.ts";
 import { podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { specReferences } from "#api/pod-references.ts";
+import { listAddedSources } from "#api/rules/added-variables.ts";
 import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { allContainers, type CheckedPod, type Violation } from "#api/rules/pod-security/check.ts";
 import { podSecurityViolations } from "#api/rules/pod-security/evaluate.ts";
@@ -41,7 +42,8 @@ async function checkWrittenPod(context: AdmissionContext, request: Submitted, ob
   if (!(await isLimited(context, request))) return;
   const pod = readPod(object);
   const former = request.oldObject && readPod(request.oldObject);
-  if (pod === undefined || (former !== undefined && runsTheSame(pod, former, isPod(object)))) return;
+  const addsTheSame = request.oldObject && sameJson(listAddedSources(object), listAddedSources(request.oldObject));
+  if (pod === undefined || (former !== undefined && addsTheSame && runsTheSame(pod, former, isPod(object)))) return;
   // A Compose service's ports are judged like those of a LoadBalancer, which take the same place.
   const isService = object.metadata.labels?.[composeProjectLabel] !== undefined;
   refuseViolations(request, isService ? findViolationsBesidePorts(pod) : findViolations(pod));
@@ -63,7 +65,9 @@ async function checkWrittenValues(
     for (const { object: user } of await readCollection(context.fleet, resource, namespace)) {
       const pod = readPod(user);
       if (pod === undefined || (isPod(user) && isPodFinished(user))) continue;
-      const isRead = specReferences(pod.spec).some(({ kind, name }) => kind === object.kind && names.includes(name));
+      const isRead = [...specReferences(pod.spec), ...listAddedSources(user)].some(
+        ({ kind, name }) => kind === object.kind && names.includes(name),
+      );
       if (isRead)
         refuseViolations(
           request,

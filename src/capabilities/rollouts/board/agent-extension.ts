@@ -10,6 +10,7 @@ import { nextVersionCondition } from "../contract/next-version.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import type { BoardRollouts, RolloutsOptions } from "./board-rollouts.ts";
 import { isStandIn } from "./stand-in-uid.ts";
+import { withOwnValues } from "./values/with-own-values.ts";
 
 function isInRollout({ metadata: { annotations = {} } }: Pod): boolean {
   return nextVersionAnnotation in annotations || trialAnnotation in annotations || stopRequestAnnotation in annotations;
@@ -45,7 +46,7 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
     board.reporter.node.annotate({ [timeZoneAnnotation]: options.localTime.zoneName() }),
   );
   board.desired.isInStep.subscribe(() => rollouts?.localRollback.wake());
-  return {
+  return withOwnValues(host, options.lacksLeader, {
     async start() {
       savedRecords = (await board.sliceStore.loadSaved()).filter(
         ({ kind }) => kind === "GoodPod" || kind === "Standing",
@@ -104,5 +105,5 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
     podGone: (uid) => rollouts?.localRollback.podGone(uid),
     beforeShutDown: stop,
     stop,
-  };
+  });
 }

@@ -276,7 +276,7 @@ function findFailure(
   return isLate ? `the pod was not Ready within ${deadlineSeconds} s` : undefined;
 }
 
-function mayAffectNetwork(pod: Pod): boolean {
+export function mayAffectNetwork(pod: Pod): boolean {
   const isMighty = ({ securityContext: { privileged, capabilities } = {} }: Container) =>
     privileged === true || capabilities?.add?.some((name) => /^(CAP_)?(NET_ADMIN|SYS_ADMIN|ALL)$/i.test(name)) === true;
   return pod.spec.hostNetwork === true || pod.spec.hostPID === true || containersOf(pod).some(isMighty);

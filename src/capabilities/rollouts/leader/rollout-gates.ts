@@ -10,6 +10,7 @@ import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
 import { serviceAccountResource } from "#api/kinds/service-account.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { nextVersionAnnotation } from "#api/pod-references.ts";
+import { addedVariablesAnnotation } from "#api/rules/added-variables.ts";
 import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
 import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
 import { templateHash } from "#api/rules/daemon-set/template-hash.ts";
@@ -181,6 +182,7 @@ export function createRolloutGates(
     successors,
     stops: busyPods,
     annotations: [
+      addedVariablesAnnotation,
       valuesDifferAnnotation,
       changedValuesAnnotation,
       buildsAnnotation,

@@ -1,15 +1,17 @@
 /** Finds where the values that a stolen board had are still in use, or in use again. Pure. */
+
 import type { Pod } from "#api/kinds/pod.ts";
-import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { listPodUses } from "#capabilities/rollouts/contract/values/added-variables.ts";
 import {
   type FindValues,
   findCopyId,
   podStampAnnotation,
   readStampedFamily,
 } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
-import { listValueReferences, type Use } from "#capabilities/rollouts/contract/values/value-uses.ts";
+import type { Use } from "#capabilities/rollouts/contract/values/value-uses.ts";
 import {
   type Board,
+  namesBoards,
   selectsBoard,
   type Values,
   type ValuesKind,
@@ -78,7 +80,7 @@ export function noteReaders(exposure: Exposure, fleet: FleetPods): Exposure {
 /** Whether a revision's stamped copies have a stolen value of the item's Secret that has been replaced since. */
 export function keepsReplacedSecret(
   exposure: Exposure,
-  template: PodTemplateSpec,
+  uses: readonly Use[],
   stamp: string,
   find: FindValues,
 ): boolean {
@@ -86,7 +88,7 @@ export function keepsReplacedSecret(
   const present = place?.kind === "Secret" ? find("Secret", place.name) : undefined;
   if (place === undefined || present === undefined) return false;
   const replaced = selectReplacedDigests(exposure, digestValues(present));
-  return listValueReferences(template).some(
+  return uses.some(
     (use) => use.kind === "Secret" && matchKeys(replaced, findKeptLayer(stamp, use, place, find), use).length > 0,
   );
 }
@@ -117,7 +119,7 @@ function findStolenKeys(exposure: Exposure, pod: Pod, fleet: FleetPods): readonl
     return findWorkloadPlace(pod).name === place.name ? listEqualKeys(digests, digestPlainValues(pod)) : [];
   const find: FindValues = (kind, name) => fleet.findValues(kind, place.namespace, name);
   const stamp = pod.metadata.annotations?.[podStampAnnotation] ?? "";
-  return listValueReferences(pod).flatMap((use) => {
+  return listPodUses(pod).flatMap((use) => {
     if (use.kind !== place.kind) return [];
     const layer =
       findCopyId(stamp, use) === undefined ? find(use.kind, place.name) : findKeptLayer(stamp, use, place, find);
@@ -130,8 +132,11 @@ function findStolenKeys(exposure: Exposure, pod: Pod, fleet: FleetPods): readonl
 
 /** Returns the object at `place` as a stamp has kept it, be it the base or a variant of what `use` names. */
 function findKeptLayer(stamp: string, use: Use, place: ValuesPlace, find: FindValues): Values | undefined {
+  // A board's own values lie over every stamp.
+  const present = find(use.kind, place.name);
+  if (present !== undefined && namesBoards(present)) return variantBaseName(present) === use.name ? present : undefined;
   const { base, variants = [] } = readStampedFamily(stamp, use, find) ?? {};
-  return [base, ...variants].find((layer) => layer?.metadata.name === place.name);
+  return [base, ...variants].find((layer) => layer?.metadata.name === place.name && !namesBoards(layer));
 }
 
 function matchKeys(digests: Digests, layer: Values | undefined, { keys }: Use): readonly string[] {

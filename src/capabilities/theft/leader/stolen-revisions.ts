@@ -1,8 +1,10 @@
 /** Finds the revisions whose stamped copies have a Secret's value that was stolen with a board, and has been replaced. */
+
 import { secretResource } from "#api/kinds/secret.ts";
 import {
   type FindTheft,
   type FindValues,
+  listStampedUses,
   resolveStamp,
 } from "#capabilities/rollouts/contract/values/stamped-copies.ts";
 import type { SharedInformers } from "#client/shared-informers.ts";
@@ -20,7 +22,9 @@ export function createTheftFinder(informers: SharedInformers): FindTheft {
       .get(theftRecordsKey)
       .find((each) =>
         readTheftRecord(each).some(
-          (item) => findValuesPlace(item)?.namespace === namespace && keepsReplacedSecret(item, template, stamp, find),
+          (item) =>
+            findValuesPlace(item)?.namespace === namespace &&
+            keepsReplacedSecret(item, listStampedUses(template, record), stamp, find),
         ),
       );
     return theft && boardOfRecord(theft);

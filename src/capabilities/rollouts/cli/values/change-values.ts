@@ -7,8 +7,10 @@ import type { PlaceFlags } from "#cli/objects/object-options.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { boardSelector, planValueChange, type ValueChanges } from "../../contract/values/value-change.ts";
+import { readReaders } from "../../contract/variables/read-lags.ts";
+import { announceChange, ignoreForbidden, requireNamedBoards } from "./announce-change.ts";
 import { changeVariables, type VariableFlags } from "./change-variables.ts";
-import { formatKindAndName, missingBaseError } from "./read-families.ts";
+import { formatKindAndName, missingBaseError, sendOf } from "./read-families.ts";
 import { findValuesOwner } from "./read-variables.ts";
 
 export interface ChangeFlags extends PlaceFlags, VariableFlags {
@@ -30,6 +32,8 @@ export async function changeValues(
   if (board !== undefined && dnsSubdomain(board) !== undefined)
     throw new UsageError(`no board can have the name ${JSON.stringify(board)}: \`bramble get boards\` lists them`);
   const selector = board === undefined ? group : boardSelector(board);
+  // A removed board's values can still be unset.
+  if (selector && !Array.from(changes.values()).includes(undefined)) await requireNamedBoards(session, selector);
   if ("workloads" in owner) {
     if (!selector)
       throw new UsageError(
@@ -50,7 +54,8 @@ export async function changeValues(
     await session.request(request);
     session.io.out(`${formatKindAndName(kind, variant)} ${outcome}\n`);
   }
-  if (writes.length > 0) return;
+  if (writes.length > 0)
+    return announceChange(session, (await readReaders(sendOf(session), owner).catch(ignoreForbidden)) ?? [], selector);
   const isRemoval = Array.from(changes.values()).includes(undefined);
   const why = isRemoval
     ? `has no value of its own for ${Array.from(changes.keys()).join(", ")}`

@@ -1,7 +1,7 @@
 /** `bramble values set` and `unset` for the variables of an application. They plan as the dashboard's form does. */
+
 import { type ObjectChange, planWorkloadChange } from "#api/requests/object-change.ts";
 import { findGroup } from "#api/rules/applications/application-ref.ts";
-import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { listContainers } from "#api/rules/template-containers.ts";
 import { changeObject } from "#cli/objects/edit/change-object.ts";
@@ -11,7 +11,7 @@ import { UsageError } from "#lib/errors.ts";
 import { decodeUtf8 } from "../../contract/values/family.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import type { ValueChanges } from "../../contract/values/value-change.ts";
-import { describePinnedValues } from "../../contract/variables/describe-pinned-values.ts";
+import { hasStampedValues } from "../../contract/variables/describe-effects.ts";
 import { type Application, findOrigins } from "../../contract/variables/list-variables.ts";
 import {
   decideVariable,
@@ -20,7 +20,8 @@ import {
   type VariableEdit,
   type VariablePlanInput,
 } from "../../contract/variables/plan-variable.ts";
-import { formatKindAndName, readBoards } from "./read-families.ts";
+import { announceChange } from "./announce-change.ts";
+import { formatKindAndName } from "./read-families.ts";
 import { type NamedWorkloads, readVariableSources } from "./read-variables.ts";
 
 export interface VariableFlags {
@@ -67,24 +68,18 @@ export async function changeVariables(
     }
     if (step !== steps.at(-1)) families = await readVariableSources(session);
   }
+  const rolledOut = new Set<PlainObject>();
   for (const [workload, own] of updates) {
-    const note = workload.kind === "CronJob" ? "" : rolloutNote;
+    const note = workload.kind === "CronJob" || hasStampedValues(workload) ? "" : rolloutNote;
+    if (note !== "") rolledOut.add(workload);
     if (await sendChange(session, combineUpdates(workload, own), note)) isChanged = true;
   }
   if (isChanged) {
     for (const warning of new Set(steps.flatMap(listWarnings))) session.io.err(`Warning: ${warning}\n`);
-    await warnOfPins(session, [...new Set(steps.map(({ object }) => object))], selector);
-    return;
+    return announceChange(session, [...new Set(steps.map(({ object }) => object))], selector, rolledOut);
   }
   const isRemoval = steps.some(({ edit }) => edit.text === undefined);
   session.io.out(`unchanged: these boards have ${isRemoval ? "no such value of their own" : "these values already"}\n`);
-}
-
-async function warnOfPins(session: ObjectSession, workloads: readonly PlainObject[], selector: string): Promise<void> {
-  if (workloads.every((workload) => readBoardPins(workload).size === 0)) return;
-  const boards = await readBoards(session);
-  for (const warning of new Set(workloads.flatMap((each) => describePinnedValues(each, selector, boards) ?? [])))
-    session.io.err(`Warning: ${warning}\n`);
 }
 
 /** The effects beyond the chosen boards and containers, which the dashboard's form also tells. */

@@ -1,7 +1,9 @@
 /** Reads ConfigMaps and Secrets with their variants, and the boards. */
+
 import { configMapResource } from "#api/kinds/config-map.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { secretResource } from "#api/kinds/secret.ts";
+import type { SendRequest } from "#api/send-request.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { isForbidden } from "#client/refusal.ts";
@@ -95,4 +97,8 @@ function groupVariantsByBase(kind: ValuesKind, namespace: string, objects: reado
     base: byName.get(name),
     variants: members.filter((member) => variantBaseName(member) !== undefined),
   })).sort((one, other) => (one.name < other.name ? -1 : 1));
+}
+
+export function sendOf(session: ObjectSession): SendRequest {
+  return (request) => session.request(request);
 }

@@ -1,26 +1,26 @@
-/** `bramble values show`: lists all variants with their keys, or one board's values with their sources. */
+/** `bramble values show`: lists the values that are set, or those that one board runs, and says which changes wait for what. */
 
 import type { PlaceFlags } from "#cli/objects/object-options.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { type OutputFormat, textTable } from "#cli/output.ts";
+import { isForbidden } from "#client/refusal.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import {
-  describeSelectedBoards,
   listVariantProblems,
   sortLeastSpecificFirst,
   valuesOnBoard,
   valuesStoredIn,
 } from "../../contract/values/family.ts";
-import { boardSelector } from "../../contract/values/value-change.ts";
-import { variantBaseName } from "../../contract/values/variant.ts";
-import { describePinnedValues } from "../../contract/variables/describe-pinned-values.ts";
+import type { Board } from "../../contract/values/variant.ts";
 import {
   type Application,
   listVariableRows,
   listVariableRowsOnBoard,
 } from "../../contract/variables/list-variables.ts";
-import { allBoards } from "../../contract/variables/plan-value.ts";
-import { formatKindAndName, readAllWithVariants, readBoard, readBoards } from "./read-families.ts";
+import { readObjectLags, readVariableLags } from "../../contract/variables/read-lags.ts";
+import { describeLags, type Lag, withRunningRows } from "../../contract/variables/value-lags.ts";
+import { buildValueRow, type ValueRow } from "../../contract/variables/value-rows.ts";
+import { formatKindAndName, readAllWithVariants, readBoard, readBoards, sendOf } from "./read-families.ts";
 import { findValuesOwner, type NamedWorkloads, readVariableSources } from "./read-variables.ts";
 
 export interface ShowFlags extends PlaceFlags {
@@ -38,30 +38,44 @@ export async function showValues(session: ObjectSession, word: string | undefine
   const board = flags.board === undefined ? undefined : await readBoard(session, flags.board);
   const families =
     owner === undefined ? (await readAllWithVariants(session)).filter(({ variants }) => variants.length > 0) : [owner];
-  const rows = families.flatMap((family) => {
-    const { kind, name, base, variants } = family;
+  const read = await unlessForbidden(
+    session,
+    families.map((family) => readObjectLags(sendOf(session), family, board?.name)),
+  );
+  const rows = families.flatMap((family, index) => {
     const values = board
       ? valuesOnBoard(family, board)
-      : [...(base ? [base] : []), ...sortLeastSpecificFirst(variants)].flatMap(valuesStoredIn);
-    const isHidden = kind === "Secret" && !flags.showSecrets;
-    return values.map(({ key, text, from }) => ({
-      object: formatKindAndName(kind, name),
-      key,
-      ...(isHidden ? { hidden: true } : text === undefined ? { binary: true } : { value: text }),
-      from: from.metadata.name,
-      boards: variantBaseName(from) === undefined ? "all boards" : describeSelectedBoards(from),
+      : [...(family.base ? [family.base] : []), ...sortLeastSpecificFirst(family.variants)].flatMap(valuesStoredIn);
+    const set = values.map((value) => buildValueRow(family, value));
+    const lags = read[index] ?? [];
+    return (board ? withRunningRows(set, lags) : set).map((row) => ({
+      object: formatKindAndName(family.kind, family.name),
+      key: row.name,
+      ...(row.from === undefined
+        ? { note: row.note }
+        : row.isSecret && !flags.showSecrets
+          ? { hidden: true }
+          : row.text === undefined
+            ? { binary: true }
+            : { value: row.text }),
+      from: row.from?.name,
+      boards: row.boards,
+      ...listWaiting(row, lags, board),
     }));
   });
   if (flags.output === "json") io.out(`${JSON.stringify(rows, null, 2)}\n`);
   else if (rows.length > 0) {
     const cells = rows.map((row) => {
       const value =
-        "value" in row ? toOneLine(row.value, valueLengthMax) || '""' : "hidden" in row ? "<hidden>" : "<binary>";
-      return [row.object, row.key, value, row.from, toOneLine(row.boards)];
+        "value" in row
+          ? toOneLine(row.value, valueLengthMax) || '""'
+          : `<${"note" in row ? row.note : "hidden" in row ? "hidden" : "binary"}>`;
+      return [row.object, row.key, value, row.from ?? "-", toOneLine(row.boards)];
     });
     io.out(textTable([["OBJECT", "KEY", "VALUE", "FROM", "FOR"], ...cells]));
   } else if (families.length > 0) io.err("There are no values.\n");
   else io.err(`No ConfigMap or Secret in the namespace ${namespace} has variants: \`bramble values set\` makes one.\n`);
+  printLags(session, read.flat(), flags);
   const boards = board === undefined ? await readBoards(session) : [board];
   if (boards === undefined) return;
   for (const family of families)
@@ -72,19 +86,28 @@ async function showVariables({ session, workloads }: NamedWorkloads, flags: Show
   const { io } = session;
   const board = flags.board === undefined ? undefined : await readBoard(session, flags.board);
   const families = await readVariableSources(session);
-  const selector = board === undefined ? allBoards : boardSelector(board.name);
-  for (const warning of new Set(workloads.flatMap((each) => describePinnedValues(each, selector) ?? [])))
-    io.err(`Warning: ${warning}\n`);
-  const rows = workloads
-    .map((object): Application => ({ object, families }))
-    .flatMap((each) => (board === undefined ? listVariableRows(each) : listVariableRowsOnBoard(each, board)))
-    .map(({ container, name: key, text, note, isSecret, from, boards }) => ({
-      container,
-      key,
-      ...(text === undefined ? { note } : isSecret && !flags.showSecrets ? { hidden: true } : { value: text }),
-      from: from?.name,
-      boards,
+  const applications = workloads.map((object): Application => ({ object, families }));
+  const read = await unlessForbidden(
+    session,
+    applications.map((each) => readVariableLags(sendOf(session), each, board?.name)),
+  );
+  const rows = applications.flatMap((each, index) => {
+    const lags = read[index] ?? [];
+    const shown =
+      board === undefined ? listVariableRows(each) : withRunningRows(listVariableRowsOnBoard(each, board), lags);
+    return shown.map((row) => ({
+      container: row.container,
+      key: row.name,
+      ...(row.text === undefined
+        ? { note: row.note }
+        : row.isSecret && !flags.showSecrets
+          ? { hidden: true }
+          : { value: row.text }),
+      from: row.from?.name,
+      boards: row.boards,
+      ...listWaiting(row, lags, board),
     }));
+  });
   if (flags.output === "json") return io.out(`${JSON.stringify(rows, null, 2)}\n`);
   if (rows.length === 0) return io.err("There are no variables.\n");
   const cells = rows.map((row) => {
@@ -93,4 +116,36 @@ async function showVariables({ session, workloads }: NamedWorkloads, flags: Show
     return [row.container, row.key, value, row.from ?? "-", toOneLine(row.boards)];
   });
   io.out(textTable([["CONTAINER", "KEY", "VALUE", "FROM", "FOR"], ...cells]));
+  printLags(session, read.flat(), flags);
+}
+
+/** For JSON: the boards on which a change of the row's value waits. */
+function listWaiting(row: ValueRow, lags: readonly Lag[], board: Board | undefined) {
+  const isAboutRow = ({ wanted, running }: Lag) => {
+    const { name, container, selector } = wanted ?? running ?? row;
+    return (
+      name === row.name && [container, ""].includes(row.container) && (board !== undefined || selector === row.selector)
+    );
+  };
+  const waiting = lags.filter(isAboutRow).map(({ board, why }) => ({ board, why }));
+  return waiting.length === 0 ? {} : { waiting };
+}
+
+function printLags({ io }: ObjectSession, lags: readonly Lag[], { output }: ShowFlags): void {
+  if (output !== "json" && lags.length > 0)
+    io.out(
+      `\n${describeLags(lags)
+        .map((line) => toOneLine(line))
+        .join("\n")}\n`,
+    );
+}
+
+async function unlessForbidden({ io }: ObjectSession, reads: readonly Promise<readonly Lag[]>[]) {
+  try {
+    return await Promise.all(reads);
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+    io.err("Warning: these values are set, but your roles do not allow reading which of them the boards run\n");
+    return [];
+  }
 }

@@ -16,10 +16,10 @@ export function addValuesCommands(program: Command, open: Open): void {
     values
       .command("show")
       .aliases(["ls", "list"])
-      .description("show the values for each board and group, or what one board gets"),
+      .description("show the values for each board and group, or what one board runs"),
   )
     .argument("[object]", `${objectText}; by default all that have variants`)
-    .option("--board <board>", "show what this board gets, and from where")
+    .option("--board <board>", "show what this board runs, and from where")
     .option("--show-secrets", "print the values of Secrets", false)
     .addOption(formatOption())
     .action(async (object: string | undefined, flags: Flags & ShowFlags) =>

@@ -79,6 +79,8 @@ describe("bramble values", () => {
     ["set sensor A --board b1", "write KEY=VALUE"],
     ["set sensor --board b1", "give a value"],
     ["set sensor A=1 --board b1,all", "no board can have the name"],
+    ["set sensor A=1 --board b44", "there is no board b44"],
+    ["set sensor A=1 --group kubernetes.io/hostname=b44", "there is no board b44"],
     ["set sensor A=1 --group a=(", "such as room=kitchen"],
     ["set sensor --from-file A=/dev/zero --board b1", "larger than 1 MiB"],
     ["set sensor-b2 A=1 --board b1", "name configmap/sensor instead"],

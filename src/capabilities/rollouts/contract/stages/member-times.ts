@@ -2,12 +2,13 @@
  * Tracks how long each board or pod of a rollout has been in its state. A new leader restarts the timers, unless a
  * pod's timestamps are plausible: otherwise nightly power cuts would keep a day-long stage from ever ending.
  */
+
 import type { Pod } from "#api/kinds/pod.ts";
 import { boardRestartsOf } from "#api/kinds/pod-disruption.ts";
 import { isPodReady } from "#api/kinds/pod-state.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { parseTime } from "#api/meta/time.ts";
-import { countRestarts, findNotReadyCause, type Member } from "./member.ts";
+import { countRestarts, findNotReadyCause, type Member, triesOwnValue } from "./member.ts";
 
 export interface Times {
   /** How long the pod has been Ready without a restart, and its board connected. It begins again when the board returns. */
@@ -77,7 +78,10 @@ export class MemberTimes {
       }
       const totalSteadyMs = Math.max(seen.steadyMs, continueSteadyMs(before, containersRun, passedMs));
       const now = { uid: pod?.metadata.uid, boots: pod === undefined ? 0 : boardRestartsOf(pod) };
-      const calm = before === undefined || before.calm.uid !== now.uid || totalSteadyMs >= calmMs ? now : before.calm;
+      const calm =
+        before === undefined || before.calm.uid !== now.uid || totalSteadyMs >= calmMs || triesOwnValue(member)
+          ? now
+          : before.calm;
       return [member.name, { ...seen, containersRun, totalSteadyMs, calm, bootsInRow: now.boots - calm.boots }];
     });
     this.#version = version;

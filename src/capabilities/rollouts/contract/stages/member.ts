@@ -6,8 +6,10 @@ import { isPodReady } from "#api/kinds/pod-state.ts";
 import { isConditionTrue } from "#api/meta/condition.ts";
 import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
 import { readNextVersionReadiness } from "../next-version.ts";
+import { partsOf } from "../projects/board-copies.ts";
 import { crashesMax, findCrashedContainer, isVerdictOfBoard } from "../trial.ts";
 import { explainUnreadyPod } from "../unready-pod.ts";
+import { readOwnValuesReport } from "../values/own-values.ts";
 
 export interface Member {
   readonly name: string;
@@ -45,6 +47,11 @@ export interface Cause {
   readonly unfetched?: string[] | undefined;
 }
 
+/** Whether the member's board is finding out if one of its own values works, which says nothing about the version. */
+export function triesOwnValue({ pod }: Pick<Member, "pod">): boolean {
+  return pod !== undefined && partsOf(pod).some((part) => readOwnValuesReport(part)?.isOnTrial);
+}
+
 /** Returns the cause if the member's pod was rolled back by its board, or has crashed too often. */
 export function findMemberFailure({ pod, wasBroken = false }: Member): Cause | undefined {
   if (pod === undefined) return undefined;
@@ -53,7 +60,7 @@ export function findMemberFailure({ pod, wasBroken = false }: Member): Cause | u
     return { words: words || "its board went back by itself", log: lines.join("\n") || undefined };
   }
   const crashed = isConditionTrue(pod.status.conditions, "ContainersReady") ? undefined : findCrashedContainer(pod);
-  if (crashed === undefined || wasBroken) return undefined;
+  if (crashed === undefined || wasBroken || triesOwnValue({ pod })) return undefined;
   const words = `the container ${crashed.name} crashed ${crashesMax} times, last with exit code ${crashed.exitCode}`;
   return { words, container: crashed.name };
 }
@@ -64,7 +71,7 @@ export function findNotReadyCause(
   version: string,
 ): Cause | undefined {
   if (isAway || (passesTurn && !holdsStage)) return undefined;
-  if (pod !== undefined) return isPodReady(pod) ? undefined : explainUnreadyPod(pod);
+  if (pod !== undefined) return isPodReady(pod) || triesOwnValue({ pod }) ? undefined : explainUnreadyPod(pod);
   const answer = old && readNextVersionReadiness(old, version);
   if (answer?.reason === "FetchFailed") return { words: answer.message };
   if (old !== undefined && refusal !== undefined) return { words: refusal };

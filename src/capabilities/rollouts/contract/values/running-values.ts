@@ -1,12 +1,12 @@
 /** Finds the values that pods really run, for a restore, which brings no revisions back. Pure. */
+
 import { isConfigMap, isSecret } from "#api/kinds/kind-guards.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { valuesDifferAnnotation } from "../annotations.ts";
-import { type FindValues, readStampedFamily, resolveStamp, valuesRecord } from "./stamped-copies.ts";
-import { listValueReferences } from "./value-uses.ts";
-import { variantBaseName } from "./variant.ts";
+import { type FindValues, listStampedUses, readStampedFamily, resolveStamp, valuesRecord } from "./stamped-copies.ts";
+import { namesBoards, variantBaseName } from "./variant.ts";
 
 /** Returns one namespace's objects, in which each ConfigMap or Secret that a workload has undone has its earlier content. */
 export function withRunningValues(objects: readonly ApiObject[]): readonly ApiObject[] {
@@ -20,12 +20,14 @@ export function withRunningValues(objects: readonly ApiObject[]): readonly ApiOb
     const record = valuesRecord.read(workload).value ?? (state && valuesRecord.read(state).value);
     if (record === undefined) continue;
     const { template } = (workload as ApiObject & { readonly spec: { readonly template: PodTemplateSpec } }).spec;
-    for (const use of listValueReferences(template)) {
+    for (const use of listStampedUses(template, record)) {
       const { base, variants = [] } = readStampedFamily(resolveStamp(template, record), use, find) ?? {};
       if (base === undefined) continue;
       const isReplaced = (each: ApiObject) =>
-        each.kind === use.kind && (each.metadata.name === use.name || variantBaseName(each) === use.name);
-      const earlier = [base, ...variants].map((copy) => {
+        each.kind === use.kind &&
+        (each.metadata.name === use.name || (variantBaseName(each) === use.name && !namesBoards(each)));
+      // A board's own values are in no revision, so no undo has taken them along.
+      const earlier = [base, ...variants.filter((variant) => !namesBoards(variant))].map((copy) => {
         const { name, namespace, labels, annotations } = copy.metadata;
         const present = find(use.kind, name)?.metadata;
         const metadata = {

@@ -8,9 +8,12 @@ import type { Container } from "#api/kinds/container.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
+import { addedSourcesSchema, addedVariables, listAddedSources } from "#api/rules/added-variables.ts";
 import { variantOfLabel } from "#api/rules/variant-label.ts";
 import { memoize } from "#lib/memoize.ts";
+import { listAddedUses, withAddedVariables } from "./added-variables.ts";
 import type { Family } from "./family.ts";
+import { listValueReferences, type Use } from "./value-uses.ts";
 import { nodesAnnotation, type Values, type ValuesKind } from "./variant.ts";
 
 /** Set by the fleet in a pod template: the stamped copies of its ConfigMaps and Secrets. A change of it is a new revision. */
@@ -53,8 +56,12 @@ const recordSchema = z.object({
   stale: z.string().optional(),
   /** The stamps without copies that other revisions had at that time. They also stand for `first`. */
   otherStale: z.array(z.string()).optional(),
-  /** The digests of the values that were last seen. Only a change of these starts a rollout, so an undo lasts. */
+  /** The digests of the values for all boards that were last seen. Only a change of these starts a rollout, so an undo lasts. */
   seen: z.record(z.string(), z.string()),
+  /** The digest of the groups' values if they were undone by themselves, or else empty. Absent until they are first compared. */
+  undoneGroups: z.string().optional(),
+  /** The workload's `bramble.io/added-variables`, for its pods. */
+  added: addedSourcesSchema.optional(),
 });
 export type ValuesRecord = z.infer<typeof recordSchema>;
 export const valuesRecord = defineJsonAnnotation(valuesRecordAnnotation, recordSchema);
@@ -77,6 +84,25 @@ export function resolvePodStamp(pod: Annotated, record: ValuesRecord | undefined
   return pod.metadata.annotations?.[pinStampAnnotation] ?? ((record && resolveStamp(pod, record)) || undefined);
 }
 
+/** Returns the annotations that tie a pod to its workload's values. Undefined stands for an absent one. */
+export function listPodValueMarks(
+  pod: Annotated,
+  record: ValuesRecord | undefined,
+): Record<string, string | undefined> {
+  return {
+    [podStampAnnotation]: resolvePodStamp(pod, record),
+    [addedVariables.key]: record?.added && addedVariables.text(record.added),
+  };
+}
+
+/** Lists what a template or pod of the workload reads, with the objects of its added variables. */
+export function listStampedUses(
+  user: Pick<PodTemplateSpec, "spec">,
+  record: Pick<ValuesRecord, "added"> | undefined,
+): readonly Use[] {
+  return [...listValueReferences(user), ...listAddedUses(record?.added)];
+}
+
 export function formatValuesRef({ kind, name }: ValuesRef): string {
   return `${kind.toLowerCase()}/${name}`;
 }
@@ -86,6 +112,14 @@ export function findCopyId(stamp: string, ref: ValuesRef): string | undefined {
   const prefix = `${formatValuesRef(ref)}=`;
   const entry = stamp.split(",").find((each) => each.startsWith(prefix));
   return entry?.slice(prefix.length);
+}
+
+/** Returns the objects of a stamp, such as `secret/db`, by the kinds and names of their copies, such as `secret/db.kept-3fa4…`. */
+export function mapCopiesToObjects(stamp: string): ReadonlyMap<string, string> {
+  const entries = Array.from(stamp.matchAll(/(\w+)\/([^=]+)=(\w+)/g));
+  return new Map(
+    entries.map(([, kind, name = "", id = ""]) => [`${kind}/${buildCopyName(name, id)}`, `${kind}/${name}`]),
+  );
 }
 
 /** Returns a name such as `sensor.kept-3fa4…`. A long name is cut; the id covers all of it. */
@@ -118,20 +152,26 @@ export function readCopiedFamily(kind: ValuesKind, copyName: string, find: FindV
 }
 
 /** Returns the values that a stamp has for an object; undefined if it does not list the object, or a copy is missing. */
-export function readStampedFamily(stamp: string, ref: ValuesRef, find: FindValues): Family | undefined {
+export function readStampedFamily(
+  stamp: string,
+  ref: ValuesRef & Pick<Use, "isAdded">,
+  find: FindValues,
+): Family | undefined {
   const id = findCopyId(stamp, ref);
-  if (id === absentId) return { base: undefined, variants: [] };
+  // The stamps from before an object was added have none of its values.
+  if (id === absentId || (id === undefined && ref.isAdded)) return { base: undefined, variants: [] };
   return id === undefined ? undefined : readCopiedFamily(ref.kind, buildCopyName(ref.name, id), find);
 }
 
-/** Returns the pod as its board gets it: variables and volumes name the stamped copies. Pull Secrets stay as they are. */
+/** Returns the pod as its board gets it: variables, also the added ones, and volumes name the stamped copies. Pull Secrets stay as they are. */
 export function withStampedReferences(pod: Pod): Pod {
   return pod.metadata.annotations?.[podStampAnnotation] === undefined ? pod : renameReferences(pod);
 }
 
 const renameReferences = memoize((original: Pod): Pod => {
   const stamp = original.metadata.annotations?.[podStampAnnotation] ?? "";
-  const pod: Pod = JSON.parse(JSON.stringify(original));
+  const added = listAddedSources(original).filter((source) => findCopyId(stamp, source) !== undefined);
+  const pod: Pod = JSON.parse(JSON.stringify(withAddedVariables(original, added)));
   const findName = (kind: ValuesKind, name: string) => {
     const id = findCopyId(stamp, { kind, name });
     return id === undefined ? name : buildCopyName(name, id);

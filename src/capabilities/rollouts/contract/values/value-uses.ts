@@ -13,6 +13,8 @@ export interface Use {
   readonly isOptional: boolean;
   /** Whether the pod reads the values as environment variables, which never come from `binaryData`. */
   readonly isVariable: boolean;
+  /** Whether the workload's metadata names the object, and not its template. */
+  readonly isAdded?: true;
 }
 
 interface Source {

@@ -69,12 +69,23 @@ export function parseSelection(text: string): Selection | { readonly mistake: st
   return { requirements, names, reach: names === undefined ? "group" : names.length === 1 ? "board" : "boards" };
 }
 
+/** Returns the boards that a selector names; undefined if it is for a group, or invalid. */
+export function listNamedBoards(selector: string): readonly string[] | undefined {
+  const selection = parseSelection(selector);
+  return "mistake" in selection ? undefined : selection.names;
+}
+
 /** Returns the parsed selector; undefined if the object is no variant, or its selector is invalid. */
 export const variantSelection = memoize((variant: Pick<Values, "metadata">): Selection | undefined => {
   if (variantBaseName(variant) === undefined) return undefined;
   const selection = parseSelection(variantSelectorText(variant));
   return "mistake" in selection ? undefined : selection;
 });
+
+/** Whether the variant is for boards that it names, and not for a group. */
+export function namesBoards(variant: Pick<Values, "metadata">): boolean {
+  return variantSelection(variant)?.names !== undefined;
+}
 
 /** Whether the variant applies to the board. Uses the board's name, since a board could forge its hostname label. */
 export function selectsBoard(variant: Pick<Values, "metadata">, { name, labels }: Board): boolean {

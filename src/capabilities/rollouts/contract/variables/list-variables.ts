@@ -1,6 +1,7 @@
 /** Finds the variables of a workload's containers, and where each gets its values. Pure. */
 
 import type { EnvFromSource, EnvVar } from "#api/kinds/container.ts";
+import { listAddedSources } from "#api/rules/added-variables.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { isAddedVariable } from "#api/rules/secret-scripts.ts";
 import { listContainers, type TemplateContainer, unescapeDollars } from "#api/rules/template-containers.ts";
@@ -27,11 +28,12 @@ export interface Origin {
 }
 
 /** Lists the ConfigMaps and Secrets that variables come from, each once. */
-export function listVariableReferences({ spec }: PlainObject): readonly ValuesRef[] {
-  const refs = listContainers(spec).flatMap(({ env = [], envFrom = [] }) => [
+export function listVariableReferences(object: PlainObject): readonly ValuesRef[] {
+  const named = listContainers(object["spec"]).flatMap(({ env = [], envFrom = [] }) => [
     ...envFrom.map(readWholeReference),
     ...env.flatMap((variable) => readKeyReference(variable)?.ref ?? []),
   ]);
+  const refs = [...named, ...listAddedSources(object).map(({ kind, name }) => ({ kind, name }))];
   return [...new Map(refs.map((ref) => [formatValuesRef(ref), ref])).values()];
 }
 
@@ -57,8 +59,8 @@ export function listVariableRowsOnBoard(application: Application, board: Board):
 }
 
 /**
- * Returns the origins of each variable, the deciding one first. As on the board, `env` wins over `envFrom`, and a later
- * entry over an earlier one. A further origin counts only if the one before it leaves some boards without a value.
+ * Returns the origins of each variable, the deciding one first. As on the board, an added variable wins over `env`, that over
+ * `envFrom`, and a later entry over an earlier one. A further origin counts only if the one before it leaves some boards without a value.
  */
 export function findOrigins(application: Application, container: TemplateContainer): ReadonlyMap<string, Origin[]> {
   const origins = new Map<string, Origin[]>();
@@ -68,12 +70,17 @@ export function findOrigins(application: Application, container: TemplateContain
     const isComplete = origin.stored?.isOptional !== true || rows.some(isValueForAllBoards);
     origins.set(name, [{ ...origin, rows }, ...(isComplete ? [] : (origins.get(name) ?? []))]);
   };
+  const addKey = (name: string, ref: ValuesRef, key: string, rows: readonly ValueRow[] | undefined) =>
+    rows && add(name, { variable: undefined, stored: { ref, key, isOptional: true }, rows });
   for (const source of container.envFrom ?? []) {
     const ref = readWholeReference(source);
-    for (const [key, rows] of groupRowsByKey(application, ref))
-      add(`${source.prefix ?? ""}${key}`, { variable: undefined, stored: { ref, key, isOptional: true }, rows });
+    for (const [key, rows] of groupRowsByKey(application, ref)) addKey(`${source.prefix ?? ""}${key}`, ref, key, rows);
   }
   for (const variable of container.env ?? []) add(variable.name, describeVariable(application, variable));
+  for (const { kind, name, key } of listAddedSources(application.object).filter(
+    (each) => each.container === container.name,
+  ))
+    addKey(key, { kind, name }, key, groupRowsByKey(application, { kind, name }).get(key));
   return origins;
 }
 

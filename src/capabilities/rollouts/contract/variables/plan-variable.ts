@@ -2,6 +2,7 @@
 
 import type { ObjectChange } from "#api/requests/object-change.ts";
 import { planWorkloadChange } from "#api/requests/object-change.ts";
+import { type AddedSource, addedVariables, listAddedSources } from "#api/rules/added-variables.ts";
 import { findGroup } from "#api/rules/applications/application-ref.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
@@ -16,9 +17,12 @@ import {
 } from "#api/rules/template-containers.ts";
 import { applyMergePatch } from "#api-machinery/patch/merge-patch.ts";
 import { UsageError } from "#lib/errors.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { ValuesRef } from "../values/stamped-copies.ts";
+import { formatValuesRef } from "../values/stamped-copies.ts";
 import { isSameSelector } from "../values/value-change.ts";
-import { nameVariablesObject, restartAnnotation, type ValuesKind } from "../values/variant.ts";
+import { listNamedBoards, nameVariablesObject, restartAnnotation, type ValuesKind } from "../values/variant.ts";
+import { hasStampedValues } from "./describe-effects.ts";
 import { type Application, findOrigins, type Origin, readWholeReference } from "./list-variables.ts";
 import { allBoards, type NamedFamily, planFirstValue, planValue } from "./plan-value.ts";
 
@@ -39,6 +43,8 @@ export interface VariableDecision {
   readonly stored?: { readonly ref: ValuesRef; readonly key: string };
   /** The plain value that moves to that key, for the other boards. */
   readonly moved?: string;
+  /** Set if the workload's metadata must name that key, in place of its template. */
+  readonly added?: AddedSource;
 }
 
 /** Throws `UsageError` for a change that cannot be made. */
@@ -50,6 +56,10 @@ export function decideVariable(application: Application, edit: VariableEdit): Va
     origins.find(({ rows }) => rows.some(({ selector }) => isSameSelector(selector, edit.selector))) ?? origins[0];
   if (edit.text === undefined) return decideRemoval(object, edit, origin);
   if (origin === undefined) return decideNewVariable(object, container, edit, edit.text);
+  // An object that is created now would be a new revision for all boards.
+  const exists = origin.stored && application.families.get(formatValuesRef(origin.stored.ref))?.base !== undefined;
+  if (keepsTemplate(object, edit) && !exists)
+    return addToOwnObject(object, edit, origin.stored?.ref.kind ?? chooseKind(object, edit));
   if (origin.stored !== undefined) return { stored: origin.stored };
   const { value = "", valueFrom } = origin.variable ?? {};
   const plain = unescapeDollars(value);
@@ -71,16 +81,32 @@ function decideNewVariable(
   edit: VariableEdit,
   text: string,
 ): VariableDecision {
-  // A viewer reads no variable of a Compose service.
-  const kind = edit.isSecret || findGroup(object.metadata)?.type === "compose" ? "Secret" : "ConfigMap";
+  const kind = chooseKind(object, edit);
   // Other objects in `envFrom` may be shared with other applications.
   const own = container.envFrom
     ?.filter(({ prefix }) => !prefix)
     .map(readWholeReference)
     .find((ref) => ref.kind === kind && ref.name === object.metadata.name);
   if (own !== undefined) return { stored: { ref: own, key: edit.name } };
+  if (keepsTemplate(object, edit)) return addToOwnObject(object, edit, kind);
   if (edit.selector === allBoards && kind !== "Secret") return { source: { value: escapeDollars(text) } };
   return referToOwnObject(object, edit, kind);
+}
+
+/** A viewer reads no variable of a Compose service. */
+function chooseKind({ metadata }: PlainObject, { isSecret }: VariableEdit): ValuesKind {
+  return isSecret || findGroup(metadata)?.type === "compose" ? "Secret" : "ConfigMap";
+}
+
+/** With stamped values, a variable for some boards needs no new template, which would be a revision for all. */
+function keepsTemplate(object: PlainObject, { selector }: VariableEdit): boolean {
+  return selector !== allBoards && hasStampedValues(object);
+}
+
+function addToOwnObject(object: PlainObject, edit: VariableEdit, kind: ValuesKind): VariableDecision {
+  const added = { container: edit.container, kind, name: nameOwnObject(object, edit), key: edit.name };
+  const stored = { ref: { kind, name: added.name }, key: edit.name };
+  return listAddedSources(object).some((each) => sameJson(each, added)) ? { stored } : { stored, added };
 }
 
 function decideRemoval(object: PlainObject, edit: VariableEdit, origin: Origin | undefined): VariableDecision {
@@ -111,10 +137,17 @@ function nameOwnObject({ metadata, spec }: PlainObject, { container }: VariableE
 }
 
 /**
- * Whether the workload must begin to restart pods for changed values. Its present pods have no record of their values,
- * so they all restart once. A CronJob's next pod gets the values anyway.
+ * Whether the workload must begin to restart pods for changed values. With stamped values, it needs that only for boards
+ * that join or leave a group. Without, its pods have no record of their values, so they all restart once. A CronJob's
+ * next pod gets the values anyway.
  */
-export function needsRestartAnnotation({ kind, metadata }: PlainObject, { source, stored }: VariableDecision): boolean {
+export function needsRestartAnnotation(
+  object: PlainObject,
+  selector: string,
+  { source, stored }: VariableDecision,
+): boolean {
+  const { kind, metadata } = object;
+  if (hasStampedValues(object) && (selector === allBoards || listNamedBoards(selector) !== undefined)) return false;
   const isUndecided = metadata.annotations?.[restartAnnotation] === undefined;
   return isUndecided && kind !== "CronJob" && stored !== undefined && source !== null;
 }
@@ -132,24 +165,29 @@ export interface VariablePlanInput {
 /** The values come first, so that the new pods find them. */
 export function planVariable(input: VariablePlanInput): readonly ObjectChange[] {
   const { object, edit, decision, time } = input;
-  const { source } = decision;
+  const { source, added } = decision;
   const values = planStoredValue(input);
   const removesNothing = edit.text === undefined && values.length === 0;
-  const isAnnotated = !removesNothing && needsRestartAnnotation(object, decision);
+  const isAnnotated = !removesNothing && needsRestartAnnotation(object, edit.selector, decision);
   // The values may be stored already, by an attempt that failed before it changed the workload.
-  if (source === undefined && !isAnnotated) return values;
+  if (source === undefined && added === undefined && !isAnnotated) return values;
   const change = (current: PlainObject) => {
     if (source !== undefined) setVariable(requireContainer(current, edit.container), edit.name, source);
-    if (!isAnnotated) return current;
+    if (added === undefined && !isAnnotated) return current;
+    const others = listAddedSources(current).filter((each) => !sameJson(each, added));
+    const annotations = {
+      ...(added && addedVariables.entry([...others, added])),
+      ...(isAnnotated && { [restartAnnotation]: "true" }),
+    };
     const restart = { template: { metadata: { annotations: { "kubectl.kubernetes.io/restartedAt": time } } } };
-    const metadata = { annotations: { [restartAnnotation]: "true" } };
-    return applyMergePatch(current, { metadata, ...(source === undefined && { spec: restart }) });
+    const restartsAll = source === undefined && !hasStampedValues(object);
+    return applyMergePatch(current, { metadata: { annotations }, ...(restartsAll && { spec: restart }) });
   };
   return [...values, planWorkloadChange(object, change)];
 }
 
-function planStoredValue({ edit, decision: { source, stored, moved }, family }: VariablePlanInput) {
+function planStoredValue({ edit, decision: { source, stored, moved, added }, family }: VariablePlanInput) {
   if (stored === undefined || family === undefined) return [];
   const value = { key: stored.key, selector: edit.selector, text: edit.text };
-  return source === undefined || source === null ? planValue(family, value) : planFirstValue(family, value, moved);
+  return source || added ? planFirstValue(family, value, moved) : planValue(family, value);
 }

@@ -1,6 +1,8 @@
 /** The values of a ConfigMap or Secret with those of its variants, or the values that one board gets. */
+
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
+import type { SendRequest } from "#api/send-request.ts";
 import { buildPatchAction } from "#dashboard/link/change-workload.ts";
 import type { KubeApi } from "#dashboard/link/kube-api.ts";
 import { useIsAllowed } from "#dashboard/parts/actions.tsx";
@@ -13,9 +15,12 @@ import { boardSelector } from "../../contract/values/value-change.ts";
 import { restartAnnotation, type Values, variantBaseName } from "../../contract/values/variant.ts";
 import { planValue } from "../../contract/variables/plan-value.ts";
 import type { VariableEdit } from "../../contract/variables/plan-variable.ts";
+import { readObjectLags } from "../../contract/variables/read-lags.ts";
+import { withRunningRows } from "../../contract/variables/value-lags.ts";
 import { buildValueRow, listFamilyValues, sortRows } from "../../contract/variables/value-rows.ts";
 import { readFamily, type StoredFamily } from "./read-family.ts";
 import { ValueCard } from "./value-card.tsx";
+import { identifyValues, useLags } from "./value-lags.tsx";
 
 const everyMs = 5_000;
 
@@ -64,13 +69,17 @@ function FamilyValues({ place, board: boardName, family, base, onChanged }: Fami
     () => (boards.length === 0 ? [] : listVariantProblems(family, boards, board)),
     [family, boards.length, board?.name],
   );
+  const read = (send: SendRequest) => readObjectLags(send, family, board?.name);
+  const isNeeded = board !== undefined || family.variants.length > 0;
+  const { lags, notices } = useLags(isNeeded ? read : undefined, `${board?.name} ${identifyValues([family])}`);
   const newValue = { isSecret: family.kind === "Secret", ...(board && { reach: boardSelector(board.name) }) };
   const plan = async (api: KubeApi, { name: key, selector, text }: VariableEdit) =>
     planValue(await readFamily(api, place.namespace, family), { key, selector, text });
   const effects = (
     <p>
-      Applications with <code>{restartAnnotation}</code> restart the pods whose values change. Other pods get changed
-      files within seconds, and changed variables at their next start.
+      Compose services, and applications with <code>{restartAnnotation}</code>, restart the pods whose values change. A
+      value for named boards does so at once; others follow the rules for rollouts. Other pods get changed files within
+      seconds, and changed variables at their next start.
     </p>
   );
   return (
@@ -78,7 +87,13 @@ function FamilyValues({ place, board: boardName, family, base, onChanged }: Fami
       id={hrefOf({ view: "config", ...place })}
       noun="value"
       rows={sortRows(rows)}
-      shownRows={board && valuesOnBoard(family, board).map((value) => buildValueRow(family, value))}
+      shownRows={
+        board &&
+        withRunningRows(
+          valuesOnBoard(family, board).map((value) => buildValueRow(family, value)),
+          lags,
+        )
+      }
       containers={[]}
       takesVariants={takesVariants}
       newValue={isAllowed ? newValue : undefined}
@@ -98,6 +113,7 @@ function FamilyValues({ place, board: boardName, family, base, onChanged }: Fami
       {takesVariants && (family.variants.length > 0 || board !== undefined) && (
         <BoardChoice place={place} board={board?.name} />
       )}
+      {notices}
       {problems.map((problem) => (
         <p key={problem} class="notice tone-warning">
           {problem}

@@ -3,13 +3,23 @@
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { variantOfLabel } from "#api/rules/variant-label.ts";
 import { describeDelay, describeRollout, isUpdatedOnDelete } from "#dashboard/link/change-workload.ts";
-import { readBooleanAnnotation, wantsSafeRollouts } from "../../contract/annotations.ts";
+import { readBooleanAnnotation } from "../../contract/annotations.ts";
 import { valuesOnBoard } from "../../contract/values/family.ts";
 import { variantPriority } from "../../contract/values/resolve.ts";
 import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
-import { type Board, nodesAnnotation, restartAnnotation, selectsBoard } from "../../contract/values/variant.ts";
+import {
+  type Board,
+  listNamedBoards,
+  nodesAnnotation,
+  restartAnnotation,
+  selectsBoard,
+} from "../../contract/values/variant.ts";
 import { formatNameList } from "../../contract/values/variant-faults.ts";
-import { describePinnedValues } from "../../contract/variables/describe-pinned-values.ts";
+import {
+  describePinnedValues,
+  describeStampedChange,
+  hasStampedValues,
+} from "../../contract/variables/describe-effects.ts";
 import type { Application } from "../../contract/variables/list-variables.ts";
 import { allBoards } from "../../contract/variables/plan-value.ts";
 import { needsRestartAnnotation, type VariableDecision } from "../../contract/variables/plan-variable.ts";
@@ -22,8 +32,8 @@ export function describeRestarts(
   boards: readonly Board[] | undefined,
 ): string {
   const pins = readBoardPins(application.object);
-  const unpinned = boards?.filter(({ name }) => !pins.has(name));
-  const restarts = describeRestartsOn(application, decision, selector, unpinned);
+  const reachable = boards?.filter(({ name }) => !pins.has(name) || listNamedBoards(selector) !== undefined);
+  const restarts = describeRestartsOn(application, decision, selector, reachable);
   return [restarts, describePinnedValues(application.object, selector, boards)].filter(Boolean).join(" ");
 }
 
@@ -36,24 +46,25 @@ function describeRestartsOn(
   const { object } = application;
   const { source, stored } = decision;
   const isRestartOn = readBooleanAnnotation(object, restartAnnotation) === true;
-  const isStaged = wantsSafeRollouts(object);
-  // OnDelete delays only new templates. A changed value makes one only if the workload has safe rollouts.
-  if (isUpdatedOnDelete(object) && isRestartOn && !isStaged && source === undefined)
+  if (source === undefined && stored !== undefined && hasStampedValues(object)) {
+    const isImmediate = listNamedBoards(selector) !== undefined;
+    return (isImmediate ? undefined : describeDelay(object)) ?? describeStampedChange(object, selector);
+  }
+  // OnDelete delays only new templates.
+  if (isUpdatedOnDelete(object) && isRestartOn && source === undefined)
     return "The pods whose value changes restart, although the update strategy is OnDelete. Pods of an older template keep running.";
   const delay = describeDelay(object);
   if (delay !== undefined) return delay;
-  if (needsRestartAnnotation(object, decision))
+  if (needsRestartAnnotation(object, selector, decision))
     return `${describeRollout(object)} Later changes of this variable restart only the pods whose value changes.`;
   if (source !== undefined || stored === undefined) return describeRollout(object);
   if (!isRestartOn)
     return `No pod restarts, because ${restartAnnotation} is off. Pods keep the old value until you choose Restart.`;
-  if (object.kind === "Deployment" && isStaged) return describeRollout(object);
-  const pace = isStaged ? ", following the application's rules for rollouts" : "";
-  if (boards === undefined) return `The pods whose value changes restart${pace}.`;
+  if (boards === undefined) return "The pods whose value changes restart.";
   const reached = listReachedBoards(application, stored, selector, boards);
   if (reached.length === 0) return "No pod restarts, because none of the present pods gets this value.";
   const others = reached.length < boards.length ? " The others keep running." : "";
-  return `The pods on ${formatNameList(reached)} restart${pace}.${others}`;
+  return `The pods on ${formatNameList(reached)} restart.${others}`;
 }
 
 /** Lists the boards that match the selector, and have no value that is more specific. */

@@ -11,14 +11,15 @@ export function selectByName(boards: readonly string[]): string {
 }
 
 /**
- * The boards share one variant, so that they start one rollout. A board that is already named by another variant would
+ * The boards share one variant. A board that is already named by another variant would
  * keep that variant's value, and so gets a variant of its own, which wins.
  */
 export function planGroupValue(input: VariablePlanInput, boards: readonly Board[]): readonly PlannedChange[] {
   const { edit, decision, family } = input;
   const key = decision.stored?.key;
   // With a new source, no pod reads the key yet, and the plan removes its earlier values.
-  if (family === undefined || key === undefined || decision.source !== undefined) return planVariable(input);
+  if (family === undefined || key === undefined || decision.source !== undefined || decision.added !== undefined)
+    return planVariable(input);
   const isNamedElsewhere = (board: Board) => {
     const from = valuesOnBoard(family, board).find((each) => each.key === key)?.from;
     if (from === undefined || variantSelection(from)?.names === undefined) return false;

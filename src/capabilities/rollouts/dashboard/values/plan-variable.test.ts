@@ -113,12 +113,13 @@ it("restarts all pods once if they have no record of their values, and afterward
   expect(declined.words).toMatch(/^No pod restarts/);
 });
 
-it("promises no restart on a pinned board, and says that it keeps its value", () => {
+it("says that a pinned board gets its own value, and no other", () => {
   const pins = JSON.stringify([{ boards: ["b2"], version: "a", since: "2026-01-01T00:00:00Z" }]);
   const annotations = { ...restarts, "bramble.io/pinned-boards": pins };
   const application = buildApplication({ envFrom }, annotations, buildFamily("shared", { A: "old" }));
-  expect(change(application, { selector: b2 }).words).toMatch(/^No pod restarts.* until you unpin them: b2\.$/);
-  expect(change(application, { selector: boardSelector("b1") }).words).toBe("The pods on b1 restart.");
+  expect(change(application, { selector: b2 }).words).toBe("The pods on b2 restart. The others keep running.");
+  expect(change(application, { selector: "" }).words).toMatch(/ until you unpin them: b2\.$/);
+  expect(change(application, { selector: boardSelector("b1") }).words).toContain("The pods on b1 restart.");
 });
 
 it("still restarts the pods if an earlier attempt has stored only the value", () => {
@@ -134,7 +135,7 @@ it("announces restarts also with OnDelete, with stages, and to a user who cannot
   expect(change(onDelete, {}).words).toMatch(/^The pods whose value changes restart, although/);
   expect(change(onDelete, { name: "PLAIN" }).words).toContain("when you delete it");
   const staged = buildApplication({ envFrom }, { ...restarts, "bramble.io/auto-rollback": "true" }, shared);
-  expect(change(staged, { selector: b2 }).words).toContain("on b2 restart, following the application's rules");
+  expect(change(staged, { selector: b2 }).words).toContain("This applies at once on b2");
   const decision = { stored: { ref: shared, key: "A" } };
   expect(describeRestarts(application, decision, "", undefined)).toBe("The pods whose value changes restart.");
 });

@@ -52,10 +52,12 @@ export function explainVariable(
   const { namespace } = workload;
   const { object } = application;
   const decision = decideVariable(application, edit);
-  const { source, stored, moved } = decision;
+  const { source, stored, moved, added } = decision;
   const resource = stored?.ref.kind === "Secret" ? "secrets" : "configmaps";
   const needs = [
-    ...(source !== undefined || needsRestartAnnotation(object, decision) ? [buildPatchAction(workload)] : []),
+    ...(source !== undefined || added !== undefined || needsRestartAnnotation(object, edit.selector, decision)
+      ? [buildPatchAction(workload)]
+      : []),
     ...(stored === undefined ? [] : [buildPatchAction({ namespace, resource, name: stored.ref.name })]),
   ];
   const effects = (

@@ -1,7 +1,9 @@
 /** The variables of an application for all boards, groups and single boards, wherever they are stored. */
+
 import { useSignal } from "@preact/signals";
 import { useMemo } from "preact/hooks";
 import { listContainers } from "#api/rules/template-containers.ts";
+import type { SendRequest } from "#api/send-request.ts";
 import { buildPatchAction, isChangeable } from "#dashboard/link/change-workload.ts";
 import { useIsAllowed } from "#dashboard/parts/actions.tsx";
 import { Answered, useAnswer } from "#dashboard/parts/use-answer.tsx";
@@ -13,7 +15,9 @@ import { formatValuesRef } from "../../contract/values/stamped-copies.ts";
 import type { Board } from "../../contract/values/variant.ts";
 import { listVariableReferences, listVariableRows } from "../../contract/variables/list-variables.ts";
 import { planVariable } from "../../contract/variables/plan-variable.ts";
+import { readVariableLags } from "../../contract/variables/read-lags.ts";
 import { ValueCard } from "./value-card.tsx";
+import { identifyValues, useLags } from "./value-lags.tsx";
 import { explainVariable, readApplication, readPlanInput, type StoredApplication } from "./variable-change.tsx";
 
 const everyMs = 10_000;
@@ -47,6 +51,9 @@ function VariableCard({ workload, application, onChanged }: VariableCardProps) {
   // With 200 variants this is too slow to repeat for every message of a board. New labels count at the next reading.
   const problems = useMemo(() => listProblems(application), [application, boards.value.size]);
   const rows = useMemo(() => listVariableRows(application), [application]);
+  const hasVariants = application.families.values().some(({ variants }) => variants.length > 0);
+  const read = (send: SendRequest) => readVariableLags(send, application);
+  const { notices } = useLags(hasVariants ? read : undefined, identifyValues(application.families.values()));
   const mayPatch = {
     workload: useIsAllowed(buildPatchAction(workload)),
     configmaps: useIsAllowed(buildPatchAction({ namespace, resource: "configmaps" })),
@@ -66,6 +73,7 @@ function VariableCard({ workload, application, onChanged }: VariableCardProps) {
       plan={async (api, edit) => planVariable(await readPlanInput(api, workload, edit))}
       onChanged={onChanged}
     >
+      {notices}
       {problems.map((problem) => (
         <p key={problem} class="notice tone-warning">
           {problem}

@@ -1,5 +1,3 @@
-/** Decides which values a pin keeps. No I/O. */
-import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import type { Family } from "../../contract/values/family.ts";
 import {
@@ -8,13 +6,14 @@ import {
   readStampedFamily,
   type ValuesRef,
 } from "../../contract/values/stamped-copies.ts";
-import { listValueReferences, type Use } from "../../contract/values/value-uses.ts";
+import type { Use } from "../../contract/values/value-uses.ts";
 import { buildCopies, type Copies } from "../values/stamped/build-copies.ts";
 
 export interface PinnedValuesCase {
   /** The pinned revision, which owns the copies. */
   readonly revision: ApiObject;
-  readonly template: PodTemplateSpec;
+  /** What its pods read. */
+  readonly uses: readonly Use[];
   /** The stamp that the pin has already. */
   readonly pinStamp: string | undefined;
   /** The revision's own stamp, if the workload has stamped values. */
@@ -30,10 +29,9 @@ export interface PinnedValuesCase {
  * which no pod could start, so that a person can repair the pin by creating the missing object or key.
  */
 export function choosePinnedValues(given: PinnedValuesCase): Copies {
-  const { revision, template, pinStamp, revisionStamp, findCopy, findCurrent, isStolen } = given;
-  const uses = listValueReferences(template);
+  const { revision, uses, pinStamp, revisionStamp, findCopy, findCurrent, isStolen } = given;
   const usesByObject = Map.groupBy(uses, formatValuesRef);
-  const findUsable = (stamp: string | undefined, ref: ValuesRef) => {
+  const findUsable = (stamp: string | undefined, ref: Use) => {
     if (stamp === undefined || (ref.kind === "Secret" && isStolen(stamp))) return undefined;
     const family = readStampedFamily(stamp, ref, findCopy);
     return family && usesByObject.get(formatValuesRef(ref))?.every((use) => satisfies(family, use))
@@ -41,7 +39,7 @@ export function choosePinnedValues(given: PinnedValuesCase): Copies {
       : undefined;
   };
   if (pinStamp !== undefined && uses.every((use) => findUsable(pinStamp, use))) return { stamp: pinStamp, copies: [] };
-  const choose = (ref: ValuesRef) => findUsable(pinStamp, ref) ?? findUsable(revisionStamp, ref) ?? findCurrent(ref);
+  const choose = (ref: Use) => findUsable(pinStamp, ref) ?? findUsable(revisionStamp, ref) ?? findCurrent(ref);
   return buildCopies(revision, uses, choose, undefined);
 }
 

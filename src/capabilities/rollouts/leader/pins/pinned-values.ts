@@ -1,4 +1,5 @@
 /** Keeps the values of pinned boards in stamped copies, whether or not their workload has stamped values. */
+
 import { z } from "zod";
 import { type ControllerRevision, controllerRevisionResource } from "#api/kinds/apps/controller-revision.ts";
 import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
@@ -15,12 +16,12 @@ import type { PodWriter } from "#controllers/pod-writer.ts";
 import { sameJson } from "#lib/same-json.ts";
 import {
   type FindTheft,
+  listStampedUses,
   pinStampAnnotation,
   podStampAnnotation,
   resolveStamp,
   type ValuesRecord,
 } from "../../contract/values/stamped-copies.ts";
-import { listValueReferences } from "../../contract/values/value-uses.ts";
 import type { FleetValues } from "../values/fleet-values.ts";
 import { withStamp } from "../values/stamped/choose-values.ts";
 import { selectUnusedCopies } from "../values/stamped/unused-copies.ts";
@@ -80,7 +81,7 @@ export class PinnedValues {
     const copies = this.#values.listOwnedCopies(revision);
     if (copies.length === 0) return;
     const ofPods = pinned.pods.flatMap(({ metadata }) => metadata.annotations?.[pinStampAnnotation] ?? []);
-    const refs = listValueReferences(templateOf(revision));
+    const refs = listStampedUses(templateOf(revision), pinned.record);
     const needs = new Map([...Object.values(stamps), ...ofPods].map((stamp) => [stamp, refs]));
     await deleteCopies(this.#context, selectUnusedCopies(needs, copies), signal);
   }
@@ -90,13 +91,14 @@ export class PinnedValues {
     const template = templateOf(revision);
     return choosePinnedValues({
       revision,
-      template,
+      uses: listStampedUses(template, record),
       pinStamp,
       revisionStamp: record && resolveStamp(template, record),
       findCopy: (kind, name) => this.#values.findStored(kind, namespace, name),
       findCurrent: ({ kind, name }) => this.#values.findFamily(kind, namespace, name),
       isStolen: (first) =>
-        this.#findTheft(namespace, withStamp(template, undefined), { first, seen: {} }) !== undefined,
+        this.#findTheft(namespace, withStamp(template, undefined), { first, seen: {}, added: record?.added }) !==
+        undefined,
     });
   }
 }

@@ -133,7 +133,7 @@ function completeCopy(
 }
 
 function hasVersion(pod: Pod, wanted: readonly PlacedService[]): boolean {
-  return wanted.some(({ service }) => service.name === serviceOfPod(pod) && service.hash === versionOfPod(pod));
+  return wanted.some(({ service, isSameAs }) => service.name === serviceOfPod(pod) && isSameAs(versionOfPod(pod)));
 }
 
 function isWanted(pod: Pod, wanted: readonly PlacedService[]): boolean {

@@ -1,12 +1,12 @@
 /** The labels and annotations that make a pod a part of its board's copy. Pure. */
 
-import { evenIfBusyAnnotation } from "../../contract/busy/annotations.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { nextVersionAnnotation } from "#api/pod-references.ts";
 import { workedWithAnnotation } from "#api/rules/daemon-set/template-hash.ts";
 import type { Past } from "#controllers/daemon-set/board-pasts.ts";
 import { podForBoard } from "#controllers/daemon-set/pod-for-board.ts";
 import { lifecycleKey } from "../../contract/annotations.ts";
+import { evenIfBusyAnnotation } from "../../contract/busy/annotations.ts";
 import { stopRequest } from "../../contract/busy/stop-request.ts";
 import { projectVersionOf, serviceOfPod } from "../../contract/projects/board-copies.ts";
 import { countCrashes } from "../../contract/projects/copy-status.ts";
@@ -45,8 +45,13 @@ export function buildServicePod(marks: CopyMarks, { set, hash, lifecycle }: Serv
   };
 }
 
+interface MarksPatch {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string | null>>;
+}
+
 /** Returns the merge patch of a staying pod's metadata; undefined if it needs none. `now` is the time at which it joins. */
-export function planPodMarks(marks: CopyMarks, pod: Pod, endsTurn: boolean, now: string): object | undefined {
+export function planPodMarks(marks: CopyMarks, pod: Pod, endsTurn: boolean, now: string): MarksPatch | undefined {
   const joins = projectVersionOf(pod) !== marks.version;
   const joined = joins ? { at: now, crashes: countCrashes(pod) } : boardCopy.read(pod).value?.joined;
   const isAsked = stopRequest.read(pod).value?.cause === "template";
@@ -64,7 +69,6 @@ export function planPodMarks(marks: CopyMarks, pod: Pod, endsTurn: boolean, now:
   const changed = Object.entries(wanted).filter(([key, text]) => pod.metadata.annotations?.[key] !== text);
   if (!joins && changed.length === 0) return undefined;
   return {
-    uid: pod.metadata.uid,
     labels: { [projectVersionLabel]: marks.version },
     annotations: Object.fromEntries(changed.map(([key, text]) => [key, text ?? null])),
   };

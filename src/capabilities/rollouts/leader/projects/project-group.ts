@@ -31,11 +31,19 @@ export interface ServiceTarget extends Target {
 export interface PlacedService {
   readonly service: ServiceTarget;
   readonly placement: Exclude<Placement, "evict">;
+  /** Whether the service's pod with this hash is the same on the board, as when only the values of another group differ. */
+  isSameAs(hash: string): boolean;
 }
 
 export interface OwnedObjects {
   podsOf(owner: ApiObject): readonly Pod[];
   revisionsOf(owner: ApiObject): readonly ControllerRevision[];
+  /** Returns the check whether a board gets the same pod from two templates of the DaemonSet; undefined if that is unknown. */
+  compareTemplates(
+    set: DaemonSet,
+    one: PodTemplateSpec,
+    other: PodTemplateSpec,
+  ): ((board: string) => boolean) | undefined;
 }
 
 export class ProjectGroup {
@@ -47,6 +55,7 @@ export class ProjectGroup {
   readonly revisions: readonly ProjectRevision[];
   readonly owned: OwnedObjects;
   readonly #services = new Map<string | undefined, readonly ServiceTarget[] | undefined>();
+  readonly #comparisons = new Map<string, ReturnType<OwnedObjects["compareTemplates"]>>();
 
   constructor(project: Project, members: readonly DaemonSet[], owned: OwnedObjects) {
     this.project = project;
@@ -90,16 +99,28 @@ export class ProjectGroup {
   listServicesOn(version: string | undefined, node: Node): readonly PlacedService[] | undefined {
     return this.listServices(version)?.flatMap((service) => {
       const placement = decidePlacement(service.set, node);
-      return placement === "evict" ? [] : { service, placement };
+      const isSameAs = (hash: string) =>
+        hash === service.hash || this.#compare(service, hash)?.(node.metadata.name) === true;
+      return placement === "evict" ? [] : { service, placement, isSameAs };
+    });
+  }
+
+  #compare({ name, hash, set, hasTemplate }: ServiceTarget, otherHash: string) {
+    return this.#comparisons.getOrInsertComputed(`${name} ${hash} ${otherHash}`, () => {
+      const other = hasTemplate ? this.findTemplate(this.members.get(name) ?? set, otherHash) : undefined;
+      return other && this.owned.compareTemplates(set, set.spec.template, other);
     });
   }
 
   /** Lists the services that are changed, added or removed on the board between two versions. */
   listChangedOn(node: Node, from: string | undefined, to: string): string[] {
     const [before, after] = [from, to].map(
-      (version) => new Map(this.listServicesOn(version, node)?.map(({ service }) => [service.name, service.hash])),
+      (version) => new Map(this.listServicesOn(version, node)?.map((placed) => [placed.service.name, placed])),
     );
-    return [...this.members.keys()].filter((name) => before?.get(name) !== after?.get(name));
+    return [...this.members.keys()].filter((name) => {
+      const [old, next] = [before?.get(name), after?.get(name)];
+      return old === undefined || next === undefined ? old !== next : !next.isSameAs(old.service.hash);
+    });
   }
 
   /** A stopped pod is Ready, but proves nothing. So a rollout rests while a service that it changes is stopped. */

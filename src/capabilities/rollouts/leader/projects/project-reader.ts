@@ -12,6 +12,8 @@ import type { Informer } from "#client/informer.ts";
 import { indexByControllerUid } from "#controllers/indexes.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { type Project, projectResource } from "../../contract/projects/project.ts";
+import { valuesRecord } from "../../contract/values/stamped-copies.ts";
+import { UnchangedPods } from "../values/stamped/unchanged-pods.ts";
 import { type OwnedObjects, ProjectGroup } from "./project-group.ts";
 
 /** Returns the key of the Project that the workload's label names. */
@@ -22,6 +24,7 @@ export function listProjectKeys({ metadata: { namespace, labels } }: ApiObject):
 
 export class ProjectReader {
   readonly informer: Informer<Project>;
+  readonly unchangedPods: UnchangedPods;
   readonly #context: ControllerContext;
   readonly #membersOf: (key: string) => readonly DaemonSet[];
   readonly #owned: OwnedObjects;
@@ -32,10 +35,15 @@ export class ProjectReader {
     const revisions = informers.for(controllerRevisionResource).cache.indexBy(indexByControllerUid);
     this.informer = informers.for(projectResource);
     this.#context = context;
+    this.unchangedPods = new UnchangedPods(context);
     this.#membersOf = informers.for(daemonSetResource).cache.indexBy(listProjectKeys).get;
     this.#owned = {
       podsOf: ({ metadata }) => pods.get(metadata.uid ?? ""),
       revisionsOf: ({ metadata }) => revisions.get(metadata.uid ?? ""),
+      compareTemplates: (set, one, other) => {
+        const record = valuesRecord.read(set).value;
+        return record && this.unchangedPods.compare(set.metadata.namespace ?? "", record, one, other);
+      },
     };
   }
 

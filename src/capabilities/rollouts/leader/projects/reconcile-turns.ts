@@ -90,7 +90,12 @@ export function projectTurnsController(
     const writer = new TurnWriter(
       context,
       turns,
-      { group, pins, trialOf: (version, isPinned) => limits.trialOf(version, isPinned) ?? {} },
+      {
+        group,
+        unchangedPods: projects.unchangedPods,
+        pins,
+        trialOf: (version, isPinned) => limits.trialOf(version, isPinned) ?? {},
+      },
       signal,
     );
     const rules = { ...daemonSetRules(templateHash(set), limits, keepsImages, inForce), pods: copies };

@@ -16,6 +16,7 @@ import { writesMax } from "#controllers/pod-writer.ts";
 import { RevisionKeeper } from "#controllers/revision-keeper.ts";
 import { canonicalJson } from "#lib/canonical-json.ts";
 import { inParallel } from "#lib/in-parallel.ts";
+import { approvedAnnotation } from "../../contract/annotations.ts";
 import { formatBoardPins } from "../../contract/pins/pins-patch.ts";
 import { projectVersionOf } from "../../contract/projects/board-copies.ts";
 import { podProjectLabel, projectVersionLabel } from "../../contract/projects/membership.ts";
@@ -32,6 +33,7 @@ import { annotateObject, patchMetadata, updateObject } from "../cached-writes.ts
 import type { RolloutTools } from "../stages/rollout-driver.ts";
 import { StateWriter } from "../stages/state-writer.ts";
 import { pinCopyManager } from "../steered-services.ts";
+import type { Course } from "../values/stamped/choose-groups.ts";
 import type { StampedWorkload, StamperResult } from "../values/stamped/values-stamper.ts";
 import {
   buildRevision,
@@ -243,6 +245,21 @@ export class RevisionMaker {
     signal: AbortSignal,
   ): Promise<StamperResult> {
     const { context, stamper } = this.#tools;
+    const toTemplates = (sets: readonly DaemonSet[]) =>
+      new Map(sets.map(({ metadata, spec }) => [metadata.name, spec.template]));
+    const findTemplates = (version: string | undefined) => {
+      const services = group.listServices(version);
+      return services && toTemplates(services.map(({ set }) => set));
+    };
+    const course: Course = {
+      status,
+      approved: group.project.metadata.annotations?.[approvedAnnotation],
+      readTemplates: () => ({
+        now: toTemplates(listAppliedMembers(group)),
+        tested: findTemplates(status?.version),
+        good: findTemplates(status?.good),
+      }),
+    };
     const results = await Promise.all(
       listAppliedMembers(group).map((set) => {
         const hashIn = (version: string | undefined) => group.findService(version, set.metadata.name)?.hash;
@@ -250,6 +267,7 @@ export class RevisionMaker {
           workload: set,
           view: memberView(group, set),
           status: { version: hashIn(current?.version) ?? templateHash(set), good: hashIn(status?.good) },
+          course,
           record: valuesRecord.read(set).value,
           recordHolder: set,
           update: (changes, author) =>

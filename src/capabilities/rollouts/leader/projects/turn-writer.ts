@@ -5,7 +5,7 @@ import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodActive, isPodFinished } from "#api/kinds/pod-state.ts";
 import { formatTime } from "#api/meta/time.ts";
 import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
-import { workedWithAnnotation } from "#api/rules/daemon-set/template-hash.ts";
+import { versionOfPod, workedWithAnnotation } from "#api/rules/daemon-set/template-hash.ts";
 import type { SuccessorWait } from "#api/rules/successor-wait.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import type { BoardTurns } from "#controllers/daemon-set/board-turns.ts";
@@ -18,15 +18,18 @@ import { inParallel } from "#lib/in-parallel.ts";
 import { partsOf, serviceOfPod } from "../../contract/projects/board-copies.ts";
 import { turnOrder } from "../../contract/projects/membership.ts";
 import { type Trial, trialAnnotation } from "../../contract/trial.ts";
+import { valuesRecord } from "../../contract/values/stamped-copies.ts";
 import { patchMetadata } from "../cached-writes.ts";
 import type { AnnotationChange } from "../daemon-set/fetch-first.ts";
 import type { GatePins } from "../pins/pin-keeper.ts";
+import type { UnchangedPods } from "../values/stamped/unchanged-pods.ts";
 import { type CopyChanges, describeTurn, planBoard, planJoin } from "./plan-board.ts";
 import { buildServicePod, type CopyMarks, planPodMarks } from "./pod-marks.ts";
 import type { ProjectGroup, ServiceTarget } from "./project-group.ts";
 
 export interface TurnFacts {
   readonly group: ProjectGroup;
+  readonly unchangedPods: UnchangedPods;
   /** The pins of each DaemonSet, by its name. */
   readonly pins: ReadonlyMap<string, GatePins>;
   trialOf(version: string, isPinned: boolean): Trial;
@@ -186,8 +189,25 @@ export class TurnWriter {
   async #markStaying({ staying, endsTurn }: CopyChanges, marks: CopyMarks): Promise<void> {
     const now = formatTime(this.#context.clock.now());
     for (const pod of staying) {
-      const metadata = planPodMarks(marks, pod, endsTurn, now);
-      if (metadata !== undefined) await patchMetadata(this.#context, podResource, pod, metadata, this.#signal);
+      const own = planPodMarks(marks, pod, endsTurn, now);
+      // A pod also stays if its service has changed only in values that its board does not get.
+      const service = marks.services.find(({ name, hash }) => name === serviceOfPod(pod) && hash !== versionOfPod(pod));
+      const moved =
+        service &&
+        (await this.#facts.unchangedPods.prepareMove(
+          pod,
+          service.set.spec.template,
+          service.hash,
+          valuesRecord.read(service.set).value,
+          this.#signal,
+        ));
+      if (own === undefined && moved === undefined) continue;
+      const metadata = {
+        uid: pod.metadata.uid,
+        labels: { ...own?.labels, ...moved?.labels },
+        annotations: { ...own?.annotations, ...moved?.annotations },
+      };
+      await patchMetadata(this.#context, podResource, pod, metadata, this.#signal);
     }
   }
 

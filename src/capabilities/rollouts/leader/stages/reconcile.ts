@@ -19,14 +19,14 @@ import type { LeaderContext } from "#controllers/controller-extension.ts";
 import { shortestWaitMs } from "#controllers/earliest.ts";
 import { indexByControllerUid } from "#controllers/indexes.ts";
 import type { BoardStreams } from "#protocol/board-stream.ts";
-import { needsRolloutState } from "../../contract/annotations.ts";
+import { approvedAnnotation, needsRolloutState } from "../../contract/annotations.ts";
 import { type RolloutState, rolloutStateResource } from "../../contract/rollout-state.ts";
 import { type FindTheft, valuesRecord } from "../../contract/values/stamped-copies.ts";
 import { updateObject } from "../cached-writes.ts";
 import type { ProjectReader } from "../projects/project-reader.ts";
 import { projectRolloutController } from "../projects/reconcile-rollout.ts";
 import { FleetValues } from "../values/fleet-values.ts";
-import { createPodMover, type MovePods } from "../values/stamped/unchanged-pods.ts";
+import type { UnchangedPods } from "../values/stamped/unchanged-pods.ts";
 import { type StampedWorkload, ValuesStamper } from "../values/stamped/values-stamper.ts";
 import { RolloutJudge } from "./judge.ts";
 import { RevisionPins } from "./revision-pins.ts";
@@ -38,6 +38,8 @@ import { type CachedObjects, isUnderRollout, type Workload, type WorkloadView } 
 
 /** Debounce time for pod changes, because each reconcile reads all pods of the workload. */
 const gatherMs = 100;
+
+type Tools = RolloutTools & { readonly unchangedPods: UnchangedPods };
 
 export function rolloutControllers(
   context: LeaderContext,
@@ -51,13 +53,13 @@ export function rolloutControllers(
   const objectUid = ({ metadata }: ApiObject) => metadata.uid ?? "";
   const values = new FleetValues(context.informers);
   const pins = new RevisionPins(context);
-  const shared: RolloutTools & { readonly moveUnchangedPods: MovePods } = {
+  const shared: Tools = {
     context,
     rollouts,
     pins,
     driver: new RolloutDriver(context, rollouts, boards),
     stamper: new ValuesStamper(context, values, findTheft),
-    moveUnchangedPods: createPodMover(context, values, pins),
+    unchangedPods: projects.unchangedPods,
   };
   return [
     projectRolloutController(shared, projects),
@@ -74,14 +76,7 @@ export function rolloutControllers(
 }
 
 function rolloutController<T extends Workload>(
-  {
-    context,
-    rollouts,
-    driver,
-    pins,
-    stamper,
-    moveUnchangedPods,
-  }: RolloutTools & { readonly moveUnchangedPods: MovePods },
+  { context, rollouts, driver, pins, stamper, unchangedPods }: Tools,
   resource: Resource<T>,
   name: string,
   viewOf: (workload: T, cached: CachedObjects) => WorkloadView,
@@ -130,7 +125,7 @@ function rolloutController<T extends Workload>(
       async prepare(before, status) {
         await pins.sync(view, before, status, signal);
         if (record !== undefined && before?.version !== status.version)
-          await moveUnchangedPods(workload, view, record, signal);
+          await unchangedPods.moveAll(workload, view, record, signal);
       },
       putBack: (good, status) => driver.writeUndo(resource, rolledBackWorkload(workload, good, status), signal),
     };
@@ -163,10 +158,20 @@ function rolloutController<T extends Workload>(
   ): StampedWorkload {
     const update: StampedWorkload["update"] = (changes, author) =>
       updateObject(context, resource, { ...workload, ...changes } as T, signal, author);
+    const findTemplates = (wanted: string | undefined) => {
+      const revision = view.revisions.find(({ version }) => version === wanted);
+      return revision && new Map([[workload.metadata.name, revision.template()]]);
+    };
+    const readTemplates = () => ({
+      now: new Map([[workload.metadata.name, workload.spec.template]]),
+      tested: findTemplates(state.status.version),
+      good: findTemplates(state.status.good),
+    });
     return {
       workload,
       view,
       status: state.status,
+      course: { status: state.status, approved: workload.metadata.annotations?.[approvedAnnotation], readTemplates },
       record: valuesRecord.read(state).value,
       recordHolder: state,
       update,

@@ -1,4 +1,5 @@
 /** Resolves cached ConfigMaps and Secrets for each board. The cost per board does not grow with the fleet. */
+
 import { configMapResource } from "#api/kinds/config-map.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import type { Pod } from "#api/kinds/pod.ts";
@@ -16,8 +17,10 @@ import {
   readStampedFamily,
   type ValuesRef,
 } from "../../contract/values/stamped-copies.ts";
+import type { Use } from "../../contract/values/value-uses.ts";
 import {
   type Board,
+  namesBoards,
   selectsBoard,
   toBoard,
   type Values,
@@ -89,19 +92,29 @@ export class FleetValues {
     return { base, variants: isBase ? this.variants(kind, { namespace, name }) : [] };
   }
 
-  /** Returns an object as the pod gets it, current or stamped, with the variants that select the pod's board. */
-  findFamilyOfPod({ metadata: { namespace = "", annotations }, spec }: Pod, ref: ValuesRef): Family {
+  /** Returns an object as the pod's stamp has it, or else as it is now, with the variants that select the pod's board. */
+  findStampedFamily(
+    { metadata: { namespace = "", annotations }, spec }: Pod,
+    ref: ValuesRef & Pick<Use, "isAdded">,
+  ): Family {
     const board = spec.nodeName ?? "";
     const stamp = annotations?.[podStampAnnotation] ?? "";
     const find = (kind: ValuesKind, name: string) => this.findStored(kind, namespace, name);
     const { base, variants = [] } =
-      findCopyId(stamp, ref) === undefined
+      findCopyId(stamp, ref) === undefined && !ref.isAdded
         ? { base: find(ref.kind, ref.name), variants: this.variantsOn(board, ref.kind, namespace, ref.name) }
         : (readStampedFamily(stamp, ref, find) ?? {});
     return {
       base: base === undefined || this.isWithheld(board, base) ? undefined : base,
       variants: variants.filter((variant) => selectsBoard(variant, this.board(board))),
     };
+  }
+
+  /** Returns an object as the pod gets it: its stamped values, and over them the present ones of its board. */
+  findFamilyOfPod(pod: Pod, ref: ValuesRef & Pick<Use, "isAdded">): Family {
+    const { base, variants } = this.findStampedFamily(pod, ref);
+    const present = this.variantsOn(pod.spec.nodeName ?? "", ref.kind, pod.metadata.namespace ?? "", ref.name);
+    return { base, variants: [...variants.filter((variant) => !namesBoards(variant)), ...present.filter(namesBoards)] };
   }
 
   listOwnedCopies({ metadata: { uid = "" } }: ApiObject): readonly (Values & ApiObject)[] {

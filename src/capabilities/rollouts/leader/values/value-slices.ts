@@ -5,10 +5,12 @@ import type { SliceExtension } from "#boards/slice-extension.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import type { SliceObject } from "#protocol/board-link.ts";
 import { nextVersionCondition } from "../../contract/next-version.ts";
+import { ownValuesCondition } from "../../contract/values/own-values.ts";
 import { type Resolved, resolvedDataFields, resolveValues } from "../../contract/values/resolve.ts";
 import { isCopyName, readCopiedFamily, withStampedReferences } from "../../contract/values/stamped-copies.ts";
 import { variantBaseName } from "../../contract/values/variant.ts";
 import { FleetValues } from "./fleet-values.ts";
+import { buildSentValues, listHiddenValues } from "./own-value-slices.ts";
 
 function withResolvedValues(object: SliceObject, resolved: Resolved): SliceObject {
   const versions = [resolved.base, ...resolved.variants].map((layer) => layer.metadata.resourceVersion);
@@ -32,9 +34,10 @@ export const valueSlices: SliceExtension = ({ informers, touch, touchAll }) => {
       const { base, variants = [] } =
         readCopiedFamily(kind, name, (_, copy) => values.findStored(kind, namespace, copy)) ?? {};
       if (base === undefined || values.isWithheld(board, base)) return undefined;
-      // The annotations list the variants of other boards.
-      const copy = { ...object, metadata: { ...metadata, annotations: {} } };
-      return withResolvedValues(copy, resolveValues(base, variants, values.board(board)));
+      // The copy's own annotations list the variants of other boards.
+      const resolved = resolveValues(base, variants, values.board(board));
+      const annotations = listHiddenValues(resolved, values.board(board));
+      return withResolvedValues({ ...object, metadata: { ...metadata, annotations } }, resolved);
     }
     const stored = values.findStored(kind, namespace, name);
     if (stored === undefined) return object;
@@ -45,7 +48,8 @@ export const valueSlices: SliceExtension = ({ informers, touch, touchAll }) => {
   return {
     adapt,
     adaptPod: withStampedReferences,
+    objectsFor: (board, pods) => buildSentValues(values, board, pods),
     reportedAnnotations: [timeZoneAnnotation],
-    passingConditions: [nextVersionCondition],
+    passingConditions: [nextVersionCondition, ownValuesCondition],
   };
 };

@@ -41,7 +41,10 @@ export async function rolloutBench() {
   const bench = await agentBench({
     images: [],
     registry: (image) => image !== "sensor:missing",
-    endsAtOnce: ({ image }) => (image === "sensor:crashes" ? 7 : undefined),
+    endsAtOnce({ image, env, command }) {
+      if (command?.[0] === "true") return 0;
+      return image === "sensor:crashes" ? 7 : env.includes("LIMIT=bad") ? 9 : undefined;
+    },
   });
   const { board, engine, clock } = bench;
   const apps = () => bench.running().filter(({ labels }) => labels[label.role] === "app");

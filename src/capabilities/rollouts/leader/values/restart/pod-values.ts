@@ -1,8 +1,11 @@
 /** The digest of the values that a pod reads on its board: only the keys that it names, in variables and volumes. */
+
 import { hash } from "node:crypto";
 import type { Pod } from "#api/kinds/pod.ts";
+import { listPodUses } from "../../../contract/values/added-variables.ts";
+import type { Family } from "../../../contract/values/family.ts";
 import { type Resolved, resolveValues } from "../../../contract/values/resolve.ts";
-import { isEntryUsed, listValueReferences, type Use } from "../../../contract/values/value-uses.ts";
+import { isEntryUsed, type Use } from "../../../contract/values/value-uses.ts";
 import type { Values } from "../../../contract/values/variant.ts";
 import { digestEntry } from "../digest-entry.ts";
 import type { FleetValues } from "../fleet-values.ts";
@@ -16,17 +19,26 @@ export function createPodValuesReader(values: FleetValues): (pod: Pod) => PodVal
   const known = new WeakMap<Pod, { readonly inputs: readonly (Values | undefined)[]; readonly result: PodValues }>();
   return (pod) => {
     const board = pod.spec.nodeName ?? "";
-    const families = listValueReferences(pod).map((use) => ({ use, ...values.findFamilyOfPod(pod, use) }));
-    const inputs = families.flatMap(({ base, variants }) => [base, ...variants]);
+    const families = listPodUses(pod).map((use) => ({
+      use,
+      stamped: values.findStampedFamily(pod, use),
+      ...values.findFamilyOfPod(pod, use),
+    }));
+    const inputs = families.flatMap(({ base, variants, stamped }) => [base, ...variants, ...stamped.variants]);
     const before = known.get(pod);
     if (before?.inputs.length === inputs.length && inputs.every((input, place) => input === before.inputs[place]))
       return before.result;
-    const read = families.map(({ use, base, variants }) =>
-      readValues(use, base && resolveValues(base, variants, values.board(board)), board),
-    );
+    const readFamily = (use: Use, { base, variants }: Family) =>
+      readValues(use, base && resolveValues(base, variants, values.board(board)), board);
+    // The board itself restarts a container for its own values, so the digest has those that never change: the stamped ones.
+    const contents = families.flatMap(({ use, stamped }) => {
+      const { content } = readFamily(use, stamped);
+      // Adding a variable must restart nothing. The first item is the salt.
+      return use.isAdded && content.length === 1 ? [] : [content];
+    });
     const result = {
-      digest: hash("sha256", JSON.stringify(read.map(({ content }) => content))).slice(0, 32),
-      fault: read.find(({ fault }) => fault !== undefined)?.fault,
+      digest: hash("sha256", JSON.stringify(contents)).slice(0, 32),
+      fault: families.map((family) => readFamily(family.use, family).fault).find((fault) => fault !== undefined),
     };
     known.set(pod, { inputs, result });
     return result;

@@ -23,24 +23,24 @@ import { rolloutStateName } from "../../../contract/rollout-state-name.ts";
 import {
   copiedFrom,
   isCopyName,
-  podStampAnnotation,
-  resolvePodStamp,
+  listPodValueMarks,
   stampAnnotation,
   type ValuesRecord,
   valuesRecord,
 } from "../../../contract/values/stamped-copies.ts";
-import { listValueReferences } from "../../../contract/values/value-uses.ts";
 
 const workloadResources = ["daemonsets", "deployments", "statefulsets"];
 
 /** Names the copies of its revision on a new pod, so that it never starts with the current values by mistake. */
 export const addPodStamp: MutatingStep = forNewPods(async (context, { namespace }, pod) => {
   const record = await findRecord(context, namespace, pod);
-  const stamp = resolvePodStamp(pod, record);
-  const { [podStampAnnotation]: given, ...others } = pod.metadata.annotations ?? {};
-  if (given === stamp) return pod;
-  const annotations = stamp === undefined ? others : { ...others, [podStampAnnotation]: stamp };
-  return { ...pod, metadata: { ...pod.metadata, annotations } };
+  const marks = listPodValueMarks(pod, record);
+  const given = pod.metadata.annotations ?? {};
+  if (Object.entries(marks).every(([key, text]) => given[key] === text)) return pod;
+  const annotations = Object.entries({ ...given, ...marks }).flatMap(([key, text]) =>
+    text === undefined ? [] : [[key, text]],
+  );
+  return { ...pod, metadata: { ...pod.metadata, annotations: Object.fromEntries(annotations) } };
 });
 
 async function findRecord(
@@ -49,7 +49,7 @@ async function findRecord(
   pod: Pod,
 ): Promise<ValuesRecord | undefined> {
   const owner = podOwner(pod);
-  if (!owner || !workloadResources.includes(owner.resource) || listValueReferences(pod).length === 0) return undefined;
+  if (!owner || !workloadResources.includes(owner.resource)) return undefined;
   if (pod.metadata.labels?.[podProjectLabel] !== undefined) {
     const set = (await fleet.get(objectKey(daemonSetResource, { namespace, name: owner.name })))?.object;
     return set && valuesRecord.read(set).value;

@@ -22,10 +22,10 @@ export interface Copies {
 }
 
 /** Copies the objects with their variants. Equal content gets the same name, unless `salt` differs. */
-export function buildCopies(
+export function buildCopies<Ref extends ValuesRef>(
   workload: ApiObject,
-  refs: readonly ValuesRef[],
-  findCurrent: (ref: ValuesRef) => Family,
+  refs: readonly Ref[],
+  findCurrent: (ref: Ref) => Family,
   salt: string | undefined,
 ): Copies {
   const copies: Copy[] = [];

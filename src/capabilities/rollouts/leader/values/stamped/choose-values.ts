@@ -1,5 +1,8 @@
 /** Decides which values a workload's template runs: those of its stamp, or the current ones as a new revision. No I/O. */
+
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
+import { addedVariables } from "#api/rules/added-variables.ts";
+import { canonicalTemplateText } from "#api/rules/deployment/template-text.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { undoneAnnotation } from "../../../contract/annotations.ts";
 import type { RolloutStatus } from "../../../contract/rollout-state.ts";
@@ -7,6 +10,7 @@ import type { Family } from "../../../contract/values/family.ts";
 import {
   type FindValues,
   formatValuesRef,
+  listStampedUses,
   pinStampAnnotation,
   podStampAnnotation,
   readStampedFamily,
@@ -15,15 +19,19 @@ import {
   type ValuesRecord,
   type ValuesRef,
 } from "../../../contract/values/stamped-copies.ts";
-import { listValueReferences } from "../../../contract/values/value-uses.ts";
+import { listValueReferences, type Use } from "../../../contract/values/value-uses.ts";
+import { namesBoards } from "../../../contract/values/variant.ts";
 import type { Workload, WorkloadView } from "../../stages/workload.ts";
 import { buildCopies, type Copy } from "./build-copies.ts";
-import { describeChangedKeys, digestUse } from "./compare.ts";
+import { type Course, chooseGroups } from "./choose-groups.ts";
+import { describeChangedKeys, digestBase, type FindFamily, hasSameBases, hasSameValues } from "./compare.ts";
 
 export interface ValuesCase {
   readonly workload: Workload;
   readonly view: Pick<WorkloadView, "version" | "revisions" | "pods">;
   readonly status: Pick<RolloutStatus, "version" | "good">;
+  readonly course: Course;
+  readonly isJustUndone: boolean;
   /** Undefined until the fleet has begun to keep the workload's values. */
   readonly record: ValuesRecord | undefined;
   /** Returns an object with its variants, as the user has written them. */
@@ -47,32 +55,80 @@ export type ValuesChoice =
   | { readonly type: "change"; readonly copies: readonly Copy[]; readonly template: PodTemplateSpec };
 
 export function chooseValues(given: ValuesCase): ValuesChoice {
-  const { workload, record, findCurrent, findCopy } = given;
+  const { workload, findCurrent } = given;
   const { template } = workload.spec;
-  const uses = listValueReferences(template);
-  const seen = Object.fromEntries(uses.map((use) => [contentVersion(use), digestUse(use, findCurrent(use))]));
-  if (record === undefined) return beginKeeping(given, seen);
-  const stay = { type: "stay", copies: [], record: { ...record, seen } } as const;
-  if (hasCurrentValues(given, resolveStamp(template, record))) return stay;
-  if (isNewTemplate(given) || given.isUndoToStolen) return takeCurrentValues(given, stay.record);
-
-  const findStamped = (ref: ValuesRef) => readStampedFamily(resolveStamp(template, record), ref, findCopy);
+  const added = addedVariables.read(workload).value;
+  const uses = listStampedUses(template, { added });
+  const seen = Object.fromEntries(
+    uses.map((use) => [contentVersion(["base", use]), digestBase(use, findCurrent(use))]),
+  );
+  if (given.record === undefined) return beginKeeping(given, { seen, added, undoneGroups: "" });
+  const before = { ...given.record, added };
+  const findValuesOf = createValuesFinder(given, before);
+  const findStamped = findValuesOf(template);
+  // A template that differs from a known one only in the groups' values is the fleet's own work.
+  const isNew =
+    isNewTemplate(given) &&
+    !listAlikeTemplates(template, given.view).some((other) => hasSameBases(uses, findValuesOf(other), findStamped));
+  const { undoneGroups, findVariants } = chooseGroups({
+    ...given,
+    name: workload.metadata.name,
+    template,
+    record: before,
+    isNew,
+    findValuesOf,
+  });
+  const record = { ...before, seen, undoneGroups };
   const lost = uses.find((use) => findStamped(use) === undefined);
   // After an undo, the current values may be those that failed. Taking them for a lost copy would repeat the failure.
   const mayReplaceLost = lost !== undefined && workload.metadata.annotations?.[undoneAnnotation] === undefined;
-  const hasChanged = Object.entries(seen).some(([use, digest]) => (record.seen[use] ?? digest) !== digest);
-  if (!hasChanged && !mayReplaceLost) {
-    const cause = lost
-      ? `the kept copy of ${formatValuesRef(lost)} is missing, so new pods cannot start`
-      : `the pods run earlier values (${describeChangedKeys(uses, findStamped, findCurrent)})`;
+  const hasChanged = Object.entries(seen).some(([use, digest]) => (before.seen[use] ?? digest) !== digest);
+  const takesBases = isNew || given.isUndoToStolen || hasChanged || mayReplaceLost;
+  const findWanted = (use: Use): Family => {
+    const current = findCurrent(use);
+    if (given.isUndoToStolen) return current;
+    const source = (takesBases ? undefined : findStamped(use)) ?? current;
+    const base = source.base ?? (use.isAdded ? current.base : undefined);
+    return { base, variants: [...findVariants(use, source), ...current.variants.filter(namesBoards)] };
+  };
+  const stay = { type: "stay", copies: [], record } as const;
+  const retry = "the present ones come with a change of them, or with `bramble rollout restart`";
+  if (lost !== undefined && !takesBases)
     return {
       ...stay,
-      difference: `${cause}: correct the values, or try the current ones with \`bramble rollout restart\``,
+      difference: `the kept copy of ${formatValuesRef(lost)} is missing, so new pods cannot start with their earlier values: ${retry}`,
     };
+  if (hasSameValues(uses, findStamped, findWanted)) {
+    // The values of groups that only wait for their turn are no fault.
+    const findUndone = (use: Use) =>
+      undoneGroups === "" ? { ...findWanted(use), base: findCurrent(use).base } : findCurrent(use);
+    const keys = describeChangedKeys(uses, findStamped, findUndone);
+    return keys === ""
+      ? stay
+      : { ...stay, difference: `the pods run earlier values (${keys}), because an update was undone: ${retry}` };
   }
-  const fault = given.findFault();
-  if (fault === undefined) return takeCurrentValues(given, stay.record);
-  return { ...stay, record, difference: `the pods keep their earlier values, because ${fault}` };
+  const fault = isNewTemplate(given) || given.isUndoToStolen ? undefined : given.findFault();
+  if (fault === undefined) return takeValues(given, record, findWanted);
+  return {
+    ...stay,
+    record: { ...record, seen: before.seen },
+    difference: `the pods keep their earlier values, because ${fault}`,
+  };
+}
+
+function createValuesFinder({ findCopy }: ValuesCase, record: ValuesRecord) {
+  return (template: PodTemplateSpec): FindFamily =>
+    (use) =>
+      readStampedFamily(resolveStamp(template, record), use, findCopy);
+}
+
+/** Lists the revisions' templates that differ from this one only in their stamp. */
+function listAlikeTemplates(template: PodTemplateSpec, { revisions }: ValuesCase["view"]): readonly PodTemplateSpec[] {
+  return revisions.map((revision) => revision.template()).filter((other) => differsOnlyInStamp(template, other));
+}
+
+export function differsOnlyInStamp(one: PodTemplateSpec, other: PodTemplateSpec): boolean {
+  return canonicalTemplateText(withStamp(one, undefined)) === canonicalTemplateText(withStamp(other, undefined));
 }
 
 /** Whether a user has edited the template. The template of an earlier revision is an undo, and keeps its values. */
@@ -81,7 +137,7 @@ export function isNewTemplate({ view, status }: Pick<ValuesCase, "view" | "statu
 }
 
 /** Keeps the values that the pods have now. The template stays as it is, so no pod restarts. */
-function beginKeeping(given: ValuesCase, seen: ValuesRecord["seen"]): ValuesChoice {
+function beginKeeping(given: ValuesCase, begun: Omit<ValuesRecord, "first">): ValuesChoice {
   const { workload, view, status, findCurrent, findCopy } = given;
   const { template } = workload.spec;
   const findStaleStamp = (user: PodTemplateSpec) => {
@@ -99,12 +155,12 @@ function beginKeeping(given: ValuesCase, seen: ValuesRecord["seen"]): ValuesChoi
     .map(({ metadata }) => metadata.annotations ?? {})
     .filter((each) => !each[pinStampAnnotation]);
   const known = annotations.find((each) => each[stampAnnotation] === stale)?.[podStampAnnotation];
-  if (known !== undefined) return { type: "stay", copies: [], record: { first: known, ...stamps, seen } };
+  if (known !== undefined) return { type: "stay", copies: [], record: { first: known, ...stamps, ...begun } };
   // An undo may return to the good revision although none of its pods is left.
   const good = view.revisions.filter(({ version }) => version === status.good).map((revision) => revision.template());
-  const refs = [template, ...good, ...view.pods].flatMap((user) => listValueReferences(user));
+  const refs = [template, ...good, ...view.pods].flatMap((user) => listStampedUses(user, begun));
   const { stamp: first, copies } = buildCopies(workload, refs, findCurrent, buildSalt(stamps));
-  return { type: "stay", copies, record: { first, ...stamps, seen } };
+  return { type: "stay", copies, record: { first, ...stamps, ...begun } };
 }
 
 /** Makes every new stamp differ from the stale ones, which stand for other values. */
@@ -112,30 +168,24 @@ function buildSalt({ stale, otherStale }: Pick<ValuesRecord, "stale" | "otherSta
   return otherStale === undefined ? stale : [stale, ...otherStale].join(" ");
 }
 
-function takeCurrentValues(given: ValuesCase, record: ValuesRecord): ValuesChoice {
-  const { workload, view, status, findCurrent } = given;
+function takeValues(given: ValuesCase, record: ValuesRecord, findWanted: (use: Use) => Family): ValuesChoice {
+  const { workload, view, status } = given;
   const { template } = workload.spec;
+  const uses = listStampedUses(template, record);
   // Values that were changed back lead to their earlier revision, whose pods then keep running.
   const earlier = view.revisions
     .toSorted((one, other) => Number(other.version === status.good) - Number(one.version === status.good))
     .map((revision) => revision.template())
-    .find((other) => hasCurrentValues(given, resolveStamp(other, record)));
+    .find((other) => hasSameValues(uses, createValuesFinder(given, record)(other), findWanted));
   if (earlier !== undefined)
     return {
       type: "change",
       copies: [],
       template: withStamp(template, earlier.metadata.annotations?.[stampAnnotation]),
     };
-  const { stamp, copies } = buildCopies(workload, listValueReferences(template), findCurrent, buildSalt(record));
+  const { stamp, copies } = buildCopies(workload, uses, findWanted, buildSalt(record));
   if (stamp === resolveStamp(template, record)) return { type: "stay", copies, record };
   return { type: "change", copies, template: withStamp(template, stamp) };
-}
-
-function hasCurrentValues({ workload, findCurrent, findCopy }: ValuesCase, stamp: string): boolean {
-  return listValueReferences(workload.spec.template).every((use) => {
-    const stamped = readStampedFamily(stamp, use, findCopy);
-    return stamped !== undefined && digestUse(use, stamped) === digestUse(use, findCurrent(use));
-  });
 }
 
 /** Returns the template with this stamp, or without any. */

@@ -149,7 +149,7 @@ describe.each(["DaemonSet", "Deployment", "StatefulSet"] as const)("a %s", (kind
     await runs(["one", "one", "one", "two"]);
     await approve();
     expect(await listModes()).toEqual(all("two"));
-    expect(await readAnnotations()).not.toHaveProperty("bramble.io/values-differ");
+    expect(await readAnnotations()).not.toHaveProperty(["bramble.io/values-differ"]);
   });
 
   it("returns to a Secret that was deleted when a user undoes, and removes copies with their revisions", async () => {
@@ -219,23 +219,6 @@ it.each(["bramble.io/restart-on-change", "bramble.io/auto-rollback"])(
     expect(await listCopies(configMapResource)).toEqual(copies);
   },
 );
-
-it.each(["DaemonSet", "StatefulSet"] as const)("a variant restarts only its board's pods of a %s", async (kind) => {
-  await start(kind, careful);
-  const [{ spec: { nodeName: board = "" } = {} } = {}] = await fleet.pods();
-  const others = (await fleet.pods()).filter(({ spec }) => spec.nodeName !== board).map(({ metadata }) => metadata.uid);
-  const metadata = {
-    name: "own",
-    labels: { "bramble.io/variant-of": "sensor" },
-    annotations: { "bramble.io/nodes": `kubernetes.io/hostname=${board}` },
-  };
-  await send("POST", `${home}/configmaps`, { metadata, data: { MODE: "own" } });
-  await approve();
-  expect(await listUids()).toEqual(expect.arrayContaining(others));
-  for (const pod of await fleet.pods()) expect(readOnBoard(pod).mode).toBe(pod.spec.nodeName === board ? "own" : "one");
-  for (const [name, { slice }] of fleet.small.boards)
-    if (name !== board) expect(JSON.stringify([...slice.values()])).not.toContain('"MODE":"own"');
-});
 
 it("follows a value that changes again in mid-rollout, also an optional object, and back", async () => {
   await start("DaemonSet", careful);

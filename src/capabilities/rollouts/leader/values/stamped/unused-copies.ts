@@ -3,11 +3,11 @@ import {
   buildCopyName,
   copiedFrom,
   findCopyId,
+  listStampedUses,
   resolveStamp,
   type ValuesRecord,
   type ValuesRef,
 } from "../../../contract/values/stamped-copies.ts";
-import { listValueReferences } from "../../../contract/values/value-uses.ts";
 import type { Values } from "../../../contract/values/variant.ts";
 import type { Workload, WorkloadView } from "../../stages/workload.ts";
 
@@ -22,7 +22,7 @@ export function findUnusedCopies<T extends Values>(
   for (const [stamp, group] of Map.groupBy(users, (user) => resolveStamp(user, record))) {
     // The pods of one revision read the same objects, so each object is looked up only once.
     const refs = new Map<string, ValuesRef>();
-    for (const user of group) for (const use of listValueReferences(user)) refs.set(`${use.kind}/${use.name}`, use);
+    for (const user of group) for (const use of listStampedUses(user, record)) refs.set(`${use.kind}/${use.name}`, use);
     needs.set(stamp, Array.from(refs.values()));
   }
   return selectUnusedCopies(needs, copies);

@@ -5,6 +5,7 @@ import type { Pod } from "#api/kinds/pod.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import type { AnyResource } from "#api/resource.ts";
+import { addedVariables } from "#api/rules/added-variables.ts";
 import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
 import { findPinOfPod } from "#api/rules/daemon-set/board-pins.ts";
 import { changedByAnnotation } from "#api/rules/deployment/names.ts";
@@ -21,20 +22,20 @@ import {
   copiedFrom,
   type FindTheft,
   type FindValues,
-  podStampAnnotation,
+  listPodValueMarks,
+  listStampedUses,
   readStampedFamily,
-  resolvePodStamp,
   resolveStamp,
   type ValuesRecord,
   valuesRecord,
 } from "../../../contract/values/stamped-copies.ts";
-import { listValueReferences } from "../../../contract/values/value-uses.ts";
 import { variantBaseName } from "../../../contract/values/variant.ts";
 import { annotateObject } from "../../cached-writes.ts";
 import type { Revision, Workload, WorkloadView } from "../../stages/workload.ts";
 import type { FleetValues } from "../fleet-values.ts";
 import { createPodValuesReader } from "../restart/pod-values.ts";
 import type { Copy } from "./build-copies.ts";
+import type { Course } from "./choose-groups.ts";
 import { chooseValues, isNewTemplate, type ValuesChoice } from "./choose-values.ts";
 import { describeChangedKeys, type FindFamily } from "./compare.ts";
 import { findUnusedCopies } from "./unused-copies.ts";
@@ -43,11 +44,14 @@ import { createCopy, deleteCopies } from "./write-copies.ts";
 /** Debounce time: one `apply` often changes the template and several objects, which then make one revision. */
 const settleMs = 1_000;
 const retryMs = 10_000;
+/** The next revision waits this long after an undo, so that a command which follows the rollout sees its end. */
+const undoneMs = 10_000;
 
 export interface StampedWorkload {
   readonly workload: Workload;
   readonly view: WorkloadView;
   readonly status: Pick<RolloutStatus, "version" | "good">;
+  readonly course: Course;
   readonly record: ValuesRecord | undefined;
   /** The object that has the record: the workload's RolloutState, or the workload itself if it follows a Project. */
   readonly recordHolder: RolloutState | DaemonSet;
@@ -70,6 +74,8 @@ export class ValuesStamper {
   readonly #podWriter: PodWriter;
   /** When each workload's debounce time ends, by uid. */
   readonly #settlesAtMs = new Map<string | undefined, number>();
+  /** When each workload's undo was first seen to be complete, by uid. */
+  readonly #undoneAtMs = new Map<string | undefined, number>();
 
   constructor(context: ControllerContext, values: FleetValues, findTheft: FindTheft) {
     this.#context = context;
@@ -82,24 +88,28 @@ export class ValuesStamper {
 
   /** Turns a change of values into a change of the template. Must run before the rollout looks at a new template. */
   async sync(stamped: StampedWorkload, signal: AbortSignal): Promise<StamperResult> {
-    const { workload, view, status, record, recordHolder } = stamped;
+    const { workload, view, status, course, record, recordHolder } = stamped;
     const { namespace = "", uid } = workload.metadata;
     // A misspelt annotation neither begins nor ends the stamping of values.
     if (!(stampsValues(workload) ?? record !== undefined)) return this.release(stamped, signal);
     const isNew = isNewTemplate(stamped);
     const isUndo = !isNew && view.version !== status.version;
     const stolenWith = isUndo ? this.findTheft(workload, workload.spec.template, record) : undefined;
+    const nowMs = this.#context.clock.monotonicMs();
+    if (course.status?.phase !== "Undone") this.#undoneAtMs.delete(uid);
+    const restMs = course.status?.phase === "Undone" ? this.#undoneAtMs.getOrInsert(uid, nowMs) + undoneMs - nowMs : 0;
     const choice = chooseValues({
       workload,
       view,
       status,
+      course,
+      isJustUndone: restMs > 0,
       record,
       findCurrent: ({ kind, name }) => this.#values.findFamily(kind, namespace, name),
       findCopy: this.#createFinder(workload),
       findFault: () => this.#findFault(view.pods.filter((pod) => !findPinOfPod(view.pins, pod))),
       isUndoToStolen: stolenWith !== undefined,
     });
-    const nowMs = this.#context.clock.monotonicMs();
     const settlesAtMs = this.#settlesAtMs.get(uid) ?? nowMs + settleMs;
     this.#settlesAtMs.delete(uid);
     // A Project waits for all its services by itself.
@@ -124,7 +134,7 @@ export class ValuesStamper {
       const message = `The undo takes the present values, because the stolen board ${stolenWith} had the earlier ones`;
       this.#recorder.record(workload, { type: "Warning", reason: "StolenValues", message });
     }
-    return { isPending };
+    return { isPending, ...(restMs > 0 && { recheckMs: restMs }) };
   }
 
   /** Returns the stolen board that had a value which this template keeps, and which has been replaced since. */
@@ -153,8 +163,10 @@ export class ValuesStamper {
       this.#values.onChange((kind, object) => {
         const { namespace, name } = object.metadata;
         const names = [name, variantBaseName(object), copiedFrom.read(object).value?.name];
-        const readsObject = ({ spec }: Workload) =>
-          listValueReferences(spec.template).some((use) => use.kind === kind && names.includes(use.name));
+        const readsObject = (workload: Workload) =>
+          listStampedUses(workload.spec.template, { added: addedVariables.read(workload).value }).some(
+            (use) => use.kind === kind && names.includes(use.name),
+          );
         for (const workload of listWorkloads())
           if (workload.metadata.namespace === namespace && stampsValues(workload) !== false && readsObject(workload))
             wake(objectKey(workload));
@@ -228,9 +240,12 @@ export class ValuesStamper {
   /** Annotates the pods that were created before the record was written. Admission annotates later ones. */
   #annotatePods(pods: readonly Pod[], record: ValuesRecord | undefined, signal: AbortSignal): Promise<void> {
     const changes = pods.flatMap((pod) => {
-      const stamp = resolvePodStamp(pod, record);
-      const isRight = pod.metadata.annotations?.[podStampAnnotation] === stamp;
-      return isRight ? [] : { pod, annotations: { [podStampAnnotation]: stamp ?? null } };
+      const wrong = Object.entries(listPodValueMarks(pod, record)).filter(
+        ([key, text]) => pod.metadata.annotations?.[key] !== text,
+      );
+      return wrong.length === 0
+        ? []
+        : { pod, annotations: Object.fromEntries(wrong.map(([key, text]) => [key, text ?? null])) };
     });
     return this.#podWriter.annotate(changes, signal);
   }
@@ -247,7 +262,7 @@ export class ValuesStamper {
       (revision: Revision): FindFamily =>
       (use) =>
         readStampedFamily(resolveStamp(revision.template(), record), use, this.#createFinder(workload));
-    const text = describeChangedKeys(listValueReferences(newest.template()), valuesIn(previous), valuesIn(newest));
+    const text = describeChangedKeys(listStampedUses(newest.template(), record), valuesIn(previous), valuesIn(newest));
     const { metadata } = newest.object;
     const noted = metadata.annotations?.[changedValuesAnnotation];
     // Once the revision directly before it is deleted, the comparison is with an older one, and must not replace the note.
