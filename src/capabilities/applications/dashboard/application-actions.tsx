@@ -1,6 +1,9 @@
 /** Edit, Restart, Stop, Start, Undo, Back up and Delete. The operations are those of the commands. */
 
 import { groupOf } from "#api/api-path.ts";
+import { applicationKey, applicationOfWorkload } from "#api/rules/applications/application-ref.ts";
+import type { RevisionChoice } from "#dashboard/extension.tsx";
+import { buildPatchAction } from "#dashboard/link/change-workload.ts";
 import type { Action, KubeApi } from "#dashboard/link/kube-api.ts";
 import { ActionButton, type Task, useIsAllowed } from "#dashboard/parts/actions.tsx";
 import { EditLink } from "#dashboard/parts/edit-link.tsx";
@@ -11,6 +14,7 @@ import { hrefOf } from "#dashboard/routes.ts";
 import { type ApplicationState, routeToApplication } from "#dashboard/state/applications.ts";
 import type { WorkloadState } from "#dashboard/state/fleet-state.ts";
 import { isRollingOut } from "#dashboard/state/workload-progress.ts";
+import { applications } from "#dashboard/store.ts";
 import { listCounted } from "#protocol/telemetry/describe-versions.ts";
 import { planDeletionTask } from "./deletion-task.tsx";
 import { planBackup, planRestart, planStart, planStop, planUndoTask } from "./steering-tasks.tsx";
@@ -81,6 +85,15 @@ function UndoButton({ application, lead }: { readonly application: ApplicationSt
       plan={async (api) => planUndoTask(await readSubject(api, application, undefined, false))}
     />
   );
+}
+
+/** Returns the application to one revision of its Project. */
+export function ReturnToRevision({ project, revision, label, title }: RevisionChoice) {
+  const application = applications.value.get(applicationKey(applicationOfWorkload(project)));
+  if (useOrigin(project) !== undefined || application === undefined) return null;
+  const plan = async (api: KubeApi) =>
+    planUndoTask(await readSubject(api, application, undefined, false), { toRevision: revision, title });
+  return <ActionButton label={label} action={buildPatchAction(project)} plan={plan} />;
 }
 
 const backupRight: Action = { verb: "patch", group: "bramble.io", resource: "backupschedules" };

@@ -11,6 +11,7 @@ export const applicationsDashboard: DashboardExtension = {
   sections: {
     applicationActions: onDemand(() => import("./application-actions.tsx").then((code) => code.ApplicationActions)),
     rolloutActions: onDemand(() => import("./application-actions.tsx").then((code) => code.RolloutUndo)),
+    revisionActions: onDemand(() => import("./application-actions.tsx").then((code) => code.ReturnToRevision)),
     boardActions: ({ board }) => (hasLostData(board) ? <BoardRecoveryButton node={board.node} /> : null),
     trash: onDemand(() => import("./deleted-applications.tsx").then((code) => code.DeletedApplications)),
   },

@@ -45,13 +45,16 @@ async function setOwnedStopped({ api, application }: Subject, isStopped: boolean
     await (isStopped ? stopWorkload(api.send, workload) : setStopped(api.send, workload, false));
 }
 
-export async function planUndoTask({ session, application }: Subject): Promise<Task> {
+export async function planUndoTask(
+  { session, application }: Subject,
+  { toRevision, title }: { readonly toRevision?: number; readonly title?: string } = {},
+): Promise<Task> {
   const { name } = application;
-  const plan = await planUndo(session, application);
+  const plan = await planUndo(session, application, { toRevision });
   const { goal = "its earlier settings" } = plan;
   return {
     confirm: {
-      title: `Undo the last change of ${name}?`,
+      title: title ?? `Undo the last change of ${name}?`,
       text: `It returns to ${goal}. The data in its claims stays as it is now.`,
       details: <DialogList label="Changes" lines={plan.changes} />,
       warnings: [...plan.warnings, ...plan.borrowed],

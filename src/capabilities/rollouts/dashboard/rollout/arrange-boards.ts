@@ -82,7 +82,8 @@ export function arrangeBoards(
   const others = boards.filter((board) => !isTroubled(board));
   const trouble = section("In trouble", boards.filter(isTroubled));
   const begun = workload.boards && workload.staging?.stages;
-  if (begun === undefined) return [trouble, section("", others)].filter(hasBoards);
+  if (begun === undefined)
+    return [trouble, section(hasBoards(trouble) ? "Other boards" : "", others)].filter(hasBoards);
   const stages = begun.map(({ name, passed }) => {
     const isMember = ({ stage }: BoardProgress) => stage === name;
     const members = boards.filter(isMember);

@@ -234,13 +234,18 @@ const waits = {
     message: `the stage ${stage} waits for \`bramble rollout approve\``,
     approval,
   }),
+  lastWatch: (duration: string, isFirst: boolean) => ({
+    message: isFirst
+      ? `the first version runs, and counts as good after ${duration}`
+      : `the new version runs, and is still undone if it fails in its first ${duration}`,
+  }),
   policy: (name: string) => ({
     message: `the RolloutPolicy ${name} does not exist: create it, or correct the annotation bramble.io/rollout-policy`,
     needsAttention: true,
   }),
 };
 
-type WaitFacts = Pick<RolloutSnapshot, "terms" | "members" | "times" | "endlessWait" | "closedFor">;
+type WaitFacts = Pick<RolloutSnapshot, "status" | "terms" | "members" | "times" | "endlessWait" | "closedFor">;
 
 /** Describes why a stage that has begun does not pass yet. The obstacle may name members or boards. */
 function describeStageWait(
@@ -269,10 +274,7 @@ function describeStageWait(
       return { message: `${subject} waits up to ${limit} for boards that went offline with this version: ${boards}` };
     }
     case "watched":
-      if (isLastWatch)
-        return {
-          message: `the new version runs, and is still undone if it fails in its first ${shortDuration(waitMs)}`,
-        };
+      if (isLastWatch) return waits.lastWatch(shortDuration(waitMs), facts.status.good === undefined);
       return {
         message: `${subject} waits until its pods have been Ready for ${waitMs > 0 ? shortDuration(waitMs) : "a moment"}`,
       };
