@@ -32,7 +32,7 @@ const standbyWork = /^src\/capabilities\/sites\/(board\/(?!agent-extension)|linu
 /** Loaded when the board has keys for releases, or is to reboot. */
 const upgradeWork = /^src\/capabilities\/upgrades\/(board\/|linux\/(?!upgrade-part))/;
 /** Loaded when a container is to be asked whether it may stop. */
-const questionWork = /^src\/capabilities\/rollouts\/(board\/busy\/|contract\/busy\/stop-)/;
+const questionWork = /^src\/capabilities\/rollouts\/(board\/ask-container|(board|contract)\/not-now\.ts)/;
 /** Loaded when a command or a ManifestSource sees a Compose file, or a board a pod that was made of one. */
 const composeWork =
   /^src\/(capabilities\/compose\/contract\/(convert\/|load\/|notes|project-files|units|value)|capabilities\/compose\/board\/claim-contents)/;

@@ -1,6 +1,6 @@
 /** What the trial of settings needs from its board. */
 import type { z } from "zod";
-import type { OpenRestartQuestion } from "#capabilities/rollouts/contract/busy/restart-question.ts";
+import type { OpenRestartQuestion } from "#capabilities/rollouts/contract/not-now-names.ts";
 import type { Logger } from "#lib/logger.ts";
 import type { HealthRow } from "#lib/parts/fault.ts";
 import type { Passwords, SettingsOrder, SettingsReport } from "../contract/order.ts";

@@ -1,6 +1,6 @@
 /** Answers the board's orders for settings, and begins a trial when one of them has its turn. */
 
-import { HeldRestart } from "#capabilities/rollouts/contract/busy/held-restart.ts";
+import { HeldRestart } from "#capabilities/rollouts/contract/not-now.ts";
 import { messageOf } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import type { Outcome } from "#lib/parts/part-loop.ts";

@@ -1,7 +1,7 @@
 /** Starts the code for settings once the board has an order for some, or has ever had one. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { restartQuestionService } from "#capabilities/rollouts/contract/busy/restart-question.ts";
+import { restartQuestionService } from "#capabilities/rollouts/contract/not-now-names.ts";
 import { Lazy } from "#lib/lazy.ts";
 import { definePart } from "#platform/board/board-part.ts";
 

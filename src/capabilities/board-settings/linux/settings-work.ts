@@ -1,7 +1,7 @@
 /** Connects the trial of settings to this board's slice, link and system. */
 import { readFile } from "node:fs/promises";
 import { networkInterfaces, uptime } from "node:os";
-import type { OpenRestartQuestion } from "#capabilities/rollouts/contract/busy/restart-question.ts";
+import type { OpenRestartQuestion } from "#capabilities/rollouts/contract/not-now-names.ts";
 import { delay } from "#lib/clock.ts";
 import { ignoreMissing } from "#lib/errors.ts";
 import { type BoardPartContext, type RunningPart, startLoop } from "#platform/board/board-part.ts";

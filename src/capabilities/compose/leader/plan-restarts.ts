@@ -1,7 +1,7 @@
 /** Decides which pods of a service get its order to restart now, and which are asked first. Pure. */
 import type { Pod } from "#api/kinds/pod.ts";
 import { isPodReady } from "#api/kinds/pod-state.ts";
-import { explainBusyPod, readStopAnswer } from "#capabilities/rollouts/contract/busy/stop-request.ts";
+import { explainBusyPod, readStopAnswer } from "#capabilities/rollouts/contract/not-now.ts";
 
 export interface RestartFacts {
   /** The pods that lack the order. */

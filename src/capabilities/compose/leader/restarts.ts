@@ -1,14 +1,14 @@
 /** Passes a service's order to restart on to its pods in turns, as an update would go. */
 
-import { projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
 import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodActive, isPodReady } from "#api/kinds/pod-state.ts";
 import { resolvePercent } from "#api/meta/int-or-string.ts";
 import { containerOrderAnnotation, hasStopOrder } from "#api/rules/container-order.ts";
 import { readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
-import { evenIfBusyAnnotation } from "#capabilities/rollouts/contract/busy/annotations.ts";
-import { createSayChecks, stopRequest } from "#capabilities/rollouts/contract/busy/stop-request.ts";
+import { createSayChecks, stopRequest } from "#capabilities/rollouts/contract/not-now.ts";
+import { evenIfBusyAnnotation } from "#capabilities/rollouts/contract/not-now-names.ts";
+import { projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
 import { type Controller, done, type Outcome } from "#client/controller.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
 import { defineController, watch } from "#client/define-controller.ts";
@@ -70,10 +70,7 @@ export function restartsController(context: ControllerContext, services: Compose
       waiting: waiting.toSorted((one, other) => Number(isAsked(other)) - Number(isAsked(one))),
       turns: countTurns(workload, own.length) - restarting.length,
       isLeftOut: (pod) => isAway(pod) || pins.has(pod.spec.nodeName ?? ""),
-      hasSay: (pod) =>
-        hasQuestion(pod) &&
-        pod.spec.nodeName !== undefined &&
-        !isOverridden(pod, workload),
+      hasSay: (pod) => hasQuestion(pod) && pod.spec.nodeName !== undefined && !isOverridden(pod, workload),
     });
     const ordered = own.filter((pod) => steps.get(pod) === "order");
     if (waiting.length > 0) underway.set(key, [...restarting, ...ordered.filter(isPodReady)]);

@@ -2,9 +2,9 @@
 
 import type { ExtensionHost } from "#agent/extension.ts";
 import type { SliceObject } from "#protocol/board-link.ts";
-import { StopRequests } from "./busy/stop-requests.ts";
 import { LocalRollback } from "./going-back.ts";
 import { type LocalTime, NextVersions } from "./next-versions.ts";
+import { StopRequests } from "./not-now.ts";
 import { SavedSets } from "./saved-sets.ts";
 
 export interface BoardRollouts {

@@ -13,7 +13,7 @@ import { objectKey } from "#client/object-cache.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { memoize } from "#lib/memoize.ts";
 import { apiObject, type SliceObject, sliceKey } from "#protocol/board-link.ts";
-import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
+import { stopRequestAnnotation } from "../contract/not-now-names.ts";
 import { podProjectLabel, projectVersionLabel, turnOrder } from "../contract/projects/membership.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { isStandIn } from "./stand-in-uid.ts";

@@ -6,8 +6,8 @@ import { formatTime } from "#api/meta/time.ts";
 import { appNameLabel } from "#capabilities/compose/contract/annotations.ts";
 import { podObject } from "#test/support/agent/test-board.ts";
 import { type RolloutBench, rolloutBench } from "#test/support/capabilities/rollouts/board/rollout-bench.ts";
-import { mayStopCondition, passedTurnCondition } from "../contract/busy/annotations.ts";
 import { nextVersionCondition } from "../contract/next-version.ts";
+import { mayStopCondition, passedTurnCondition } from "../contract/not-now-names.ts";
 import { patienceMs } from "./choose-good-pods.ts";
 
 let bench: RolloutBench;
@@ -38,7 +38,11 @@ const revisionOne = "db:1 printer:1 till:1";
 function pod(name: string, copy: Copy | undefined, marks: Record<string, unknown> = {}, metadata: object = {}) {
   const [service = "", tag = ""] = name.split("-");
   const { joined, ...others } = marks;
-  const all = { trial: copy?.trial ?? {}, ...(copy && { "board-copy": { services: copy.services, joined } }), ...others };
+  const all = {
+    trial: copy?.trial ?? {},
+    ...(copy && { "board-copy": { services: copy.services, joined } }),
+    ...others,
+  };
   const asText = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
   const image = `${/^\d/.test(tag) ? service : "sensor"}:${tag}`;
   return podObject(
@@ -69,7 +73,9 @@ const setLink = (hasLink: boolean) => Object.assign(bench.world, { hasLink: () =
 const condition = (name: string, type: string) => findCondition(bench.statusOf(name)?.conditions, type);
 const reasonOf = (name: string) => bench.statusOf(name)?.reason;
 const listSaved = async () =>
-  (await bench.board.store.loadSaved()).flatMap(({ kind, spec }) => (kind === "GoodPod" ? Object(spec).pod.metadata.name : [])).sort();
+  (await bench.board.store.loadSaved())
+    .flatMap(({ kind, spec }) => (kind === "GoodPod" ? Object(spec).pod.metadata.name : []))
+    .sort();
 
 async function runFirst(marks: Record<string, Record<string, unknown>> = {}): Promise<void> {
   put(...first.services.map((name) => pod(`${name}-1`, first, marks[name])));
@@ -79,8 +85,14 @@ async function runFirst(marks: Record<string, Record<string, unknown>> = {}): Pr
 
 /** Ends the database and the printer, and gives the till, which stays, the next version. */
 async function endFirst(next = second, till: Record<string, unknown> = joined()): Promise<void> {
-  put(pod("till-1", first, ends("db-1", "printer-1")), pod("db-1", first, {}, deleted()), pod("printer-1", first, {}, deleted()));
-  await bench.until("they are gone", () => ["db-1", "printer-1"].every((name) => bench.board.voter.isGone(`uid-${name}`)));
+  put(
+    pod("till-1", first, ends("db-1", "printer-1")),
+    pod("db-1", first, {}, deleted()),
+    pod("printer-1", first, {}, deleted()),
+  );
+  await bench.until("they are gone", () =>
+    ["db-1", "printer-1"].every((name) => bench.board.voter.isGone(`uid-${name}`)),
+  );
   remove("db-1", "printer-1");
   put(pod("till-1", next, till));
 }
@@ -96,8 +108,13 @@ describe("a turn", () => {
     await runFirst();
     bench.world.pulls.length = 0;
     const announce = (sibling: string) =>
-      put(pod("till-1", first, { "next-version": { version: sibling, ...nextPod("db:2"), siblings: [nextPod(sibling)] } }));
-    const answers = (reason: string) => bench.until(reason, () => condition("till-1", nextVersionCondition)?.reason === reason);
+      put(
+        pod("till-1", first, {
+          "next-version": { version: sibling, ...nextPod("db:2"), siblings: [nextPod(sibling)] },
+        }),
+      );
+    const answers = (reason: string) =>
+      bench.until(reason, () => condition("till-1", nextVersionCondition)?.reason === reason);
     announce("sensor:missing");
     await answers("FetchFailed");
     announce("labels:2");
@@ -146,7 +163,10 @@ describe("a turn", () => {
 describe('"not now"', () => {
   let busy: string[];
   const question = (name: string, limit = "10m") => ({ "may-stop-command": name, "may-stop-limit": limit });
-  const asking = (turn?: number) => ({ ...question("till"), "stop-request": { cause: "template", passesTurn: true, turn } });
+  const asking = (turn?: number) => ({
+    ...question("till"),
+    "stop-request": { cause: "template", passesTurn: true, turn },
+  });
   const answers = (name: string, reason: string | undefined) =>
     bench.until(`${reason}`, () => condition(name, mayStopCondition)?.reason === reason, 900_000);
 
@@ -301,7 +321,10 @@ describe("a board that goes back alone", () => {
     await runs(revisionOne);
     setLink(true);
     await bench.until("it is reported", () => reasonOf("db-2") === "WentBack");
-    expect([bench.statusOf("db-2")?.message, reasonOf("till-1")]).toEqual([expect.stringContaining("service till"), undefined]);
+    expect([bench.statusOf("db-2")?.message, reasonOf("till-1")]).toEqual([
+      expect.stringContaining("service till"),
+      undefined,
+    ]);
   });
 
   it("saves the services beside a broken one and an absent one, which then count against no revision", async () => {

@@ -13,10 +13,10 @@ import { formatBoardNames } from "#lib/board-names.ts";
 import { UsageError } from "#lib/errors.ts";
 import { inParallel } from "#lib/in-parallel.ts";
 import { toOneLine } from "#lib/one-line.ts";
-import { evenIfBusyAnnotation, hasStopQuestion } from "../contract/busy/annotations.ts";
-import { explainBusyPod, stopRequest } from "../contract/busy/stop-request.ts";
 import { readSelectedPods, readStoredRevisions } from "../contract/history/read-history.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
+import { explainBusyPod, stopRequest } from "../contract/not-now.ts";
+import { evenIfBusyAnnotation, hasStopQuestion } from "../contract/not-now-names.ts";
 import { isProjectTarget, type NamedRollout } from "./named-rollouts.ts";
 import { type PodProgress, readRevisedWorkload } from "./rollout-objects.ts";
 

@@ -19,9 +19,9 @@ import type { Target } from "#cli/objects/targets.ts";
 import { ApiClient } from "#client/api-client.ts";
 import { UsageError } from "#lib/errors.ts";
 import { boardSteps, markLeftBehind, type NodeStep } from "../contract/board-steps.ts";
-import { explainBusyPod } from "../contract/busy/stop-request.ts";
 import { isProject, readSelectedPods, readStoredRevisions } from "../contract/history/read-history.ts";
 import { hasReachedOtherBoards, type LeftBehind, listLeftBehind } from "../contract/left-behind.ts";
+import { explainBusyPod } from "../contract/not-now.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
 import { describePin } from "../contract/pins/describe-pins.ts";
 import { partsOf } from "../contract/projects/board-copies.ts";
@@ -128,7 +128,11 @@ function withBoardFaults(steps: readonly NodeStep[], nodes: readonly Node[]): re
   return steps.map((step) => {
     const ready = readiness.get(step.node);
     if (step.step !== "owed" || ready?.status !== "False") return step;
-    return { ...step, isConnected: true, why: `it is updated when this is mended: ${ready.message ?? "see `bramble status`"}` };
+    return {
+      ...step,
+      isConnected: true,
+      why: `it is updated when this is mended: ${ready.message ?? "see `bramble status`"}`,
+    };
   });
 }
 

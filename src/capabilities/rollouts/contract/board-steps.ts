@@ -13,9 +13,9 @@ import { templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.
 import { describeLastExit } from "#api/rules/pod-output.ts";
 import { announcedVersion } from "#capabilities/images/contract/announced-version.ts";
 import type { BoardStep } from "#protocol/telemetry/workload-telemetry.ts";
-import { explainBusyPod, hasPassedTurn } from "./busy/stop-request.ts";
 import { describeHindrance, type LeftBehind } from "./left-behind.ts";
 import { readNextVersionReadiness } from "./next-version.ts";
+import { explainBusyPod, hasPassedTurn } from "./not-now.ts";
 import { isNoticePod } from "./notice-pod.ts";
 import { findPinsInForce } from "./pins/pins-in-force.ts";
 import type { RolloutStatus } from "./rollout-state.ts";

@@ -15,8 +15,8 @@ import { templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.
 import { isFailing } from "#api/rules/pod-health.ts";
 import { isOnOfflineBoard } from "#api/rules/unheard-boards.ts";
 import { formatBoardNames } from "#lib/board-names.ts";
-import { explainBusyPod, hasPassedTurn } from "./busy/stop-request.ts";
 import { type Readiness, readNextVersionReadiness } from "./next-version.ts";
+import { explainBusyPod, hasPassedTurn } from "./not-now.ts";
 import { isNoticePod } from "./notice-pod.ts";
 
 /** Each reason, in the words that people read. */

@@ -17,17 +17,17 @@ import {
   valuesDifferAnnotation,
   valuesWarnings,
 } from "../contract/annotations.ts";
-import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
+import { stopRequestAnnotation } from "../contract/not-now-names.ts";
 import { unreadablePinsWarnings } from "../contract/pins/describe-pins.ts";
 import { boardCopy, turnOrder } from "../contract/projects/membership.ts";
 import { projectResource } from "../contract/projects/project.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { pinStampAnnotation } from "../contract/values/stamped-copies.ts";
-import { stopQuestionRules } from "./busy/question-rules.ts";
 import { checkPinnedTemplates, completePins } from "./pins/admission.ts";
 import { forgetUndoOnApply, recordTemplateAuthor } from "./record-author.ts";
 import { refuseSteeredService } from "./steered-services.ts";
+import { stopQuestionRules } from "./stop-question-rules.ts";
 import { hasValuesOfOtherBoards } from "./values/board-access.ts";
 import { authorizeVariantWrite, validateVariantMetadata } from "./values/check-variants.ts";
 import { digestAnnotation } from "./values/restart/plan.ts";

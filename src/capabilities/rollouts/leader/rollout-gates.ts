@@ -34,11 +34,9 @@ import {
   undoneAnnotation,
   valuesDifferAnnotation,
 } from "../contract/annotations.ts";
-import { stopRequestAnnotation } from "../contract/busy/annotations.ts";
+import { stopRequestAnnotation } from "../contract/not-now-names.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
-import type { BusyPods } from "./busy/busy-pods.ts";
-import { withStopQuestions } from "./busy/daemon-set-stops.ts";
 import {
   createSameImagesCheck,
   daemonSetRules,
@@ -47,6 +45,8 @@ import {
 } from "./daemon-set/fetch-first.ts";
 import { reportLeftBehind } from "./daemon-set/left-behind-condition.ts";
 import { buildNoticePod, buildNoticePodStatus, planNotice } from "./daemon-set/notice.ts";
+import type { BusyPods } from "./not-now.ts";
+import { withStopQuestions } from "./not-now.ts";
 import type { PinKeeper } from "./pins/pin-keeper.ts";
 import { restrictToBoards } from "./stages/on-boards.ts";
 import type { RolloutLimits, TimedLimits } from "./stages/rollout-limits.ts";

@@ -2,9 +2,7 @@ import type { ControllerExtension, LeaderContext } from "#controllers/controller
 import type { BoardStreams } from "#protocol/board-stream.ts";
 import type { SchedulerExtension } from "#scheduler/scheduler-plugin.ts";
 import type { FindTheft } from "../contract/values/stamped-copies.ts";
-import { BusyPods } from "./busy/busy-pods.ts";
-import { orphanedRequestsController } from "./busy/orphaned-requests.ts";
-import { createUndoCheck } from "./busy/undone-pods.ts";
+import { BusyPods, orphanedRequestsController } from "./not-now.ts";
 import { createPinKeeper } from "./pins/pin-keeper.ts";
 import { ProjectReader } from "./projects/project-reader.ts";
 import { projectTurnsController } from "./projects/reconcile-turns.ts";
@@ -24,7 +22,7 @@ export function rolloutsLeader(
   const rollouts = new RolloutReader(context);
   const prepared = new PreparedBoards(context.clock);
   const successors = new SuccessorChecker(context, rollouts, prepared);
-  const busyPods = new BusyPods(context, createUndoCheck(context, rollouts));
+  const busyPods = new BusyPods(context, rollouts);
   const keeper = createPinKeeper(context, rollouts, findTheft);
   const projects = new ProjectReader(context);
   return {

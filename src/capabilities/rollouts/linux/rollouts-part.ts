@@ -3,7 +3,7 @@ import { agentExtensionList } from "#agent/agent-services.ts";
 import { definePart } from "#platform/board/board-part.ts";
 import { ownTimeZone } from "#platform/host/own-time-zone.ts";
 import { rolloutsExtension } from "../board/agent-extension.ts";
-import { restartQuestionService } from "../contract/busy/restart-question.ts";
+import { restartQuestionService } from "../contract/not-now-names.ts";
 
 export const rolloutsPart = definePart({
   name: "rollouts",
@@ -17,7 +17,7 @@ export const rolloutsPart = definePart({
         return rolloutsExtension(host, { localTime, lacksLeader });
       },
       async openRestartQuestion(purpose, round) {
-        const { openRestartQuestion } = await import("../board/busy/restart-question.ts");
+        const { openRestartQuestion } = await import("../board/ask-container.ts");
         return openRestartQuestion(await agent.promise, purpose, round);
       },
       stop() {},

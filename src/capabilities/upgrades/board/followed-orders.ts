@@ -1,8 +1,8 @@
 /** Carries out the fleet's orders for this board (keys, upgrades, reboot) in one pass, which ends with a report. */
 
 import type { z } from "zod";
-import { HeldRestart } from "#capabilities/rollouts/contract/busy/held-restart.ts";
-import type { OpenRestartQuestion } from "#capabilities/rollouts/contract/busy/restart-question.ts";
+import { HeldRestart } from "#capabilities/rollouts/contract/not-now.ts";
+import type { OpenRestartQuestion } from "#capabilities/rollouts/contract/not-now-names.ts";
 import { messageOf } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import type { Fault } from "#lib/parts/fault.ts";

@@ -4,7 +4,7 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { makeSpaceService, podsService } from "#agent/agent-services.ts";
 import { findBlobService } from "#capabilities/images/contract/blob-service.ts";
-import { restartQuestionService } from "#capabilities/rollouts/contract/busy/restart-question.ts";
+import { restartQuestionService } from "#capabilities/rollouts/contract/not-now-names.ts";
 import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
 import { Lazy } from "#lib/lazy.ts";
 import { optional } from "#lib/parts/part-service.ts";

@@ -8,7 +8,7 @@ import type { BoardPods, MakeSpace } from "#agent/agent-services.ts";
 import { listRunModels } from "#agent/slice/run-pods.ts";
 import { isPodFinished } from "#api/kinds/pod-state.ts";
 import type { FindBlob } from "#capabilities/images/contract/blob-service.ts";
-import type { OpenRestartQuestion } from "#capabilities/rollouts/contract/busy/restart-question.ts";
+import type { OpenRestartQuestion } from "#capabilities/rollouts/contract/not-now-names.ts";
 import type { Fault } from "#lib/parts/fault.ts";
 import type { PartLoop } from "#lib/parts/part-loop.ts";
 import { type BoardPartContext, startLoop } from "#platform/board/board-part.ts";

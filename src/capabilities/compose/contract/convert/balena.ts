@@ -1,6 +1,6 @@
 /** Obeys balena's labels by writing their mounts and rules into the service, and reports what only balena has. */
 
-import { questionAnnotations } from "#capabilities/rollouts/contract/busy/annotations.ts";
+import { questionAnnotations } from "#capabilities/rollouts/contract/not-now-names.ts";
 import { ownValue } from "#lib/own-value.ts";
 import type { Value } from "../value.ts";
 import type { Conversion } from "./conversion.ts";

@@ -6,7 +6,7 @@
 import { z } from "zod";
 import { addedPrefix, runVariable, wordsSuffix } from "#api/rules/secret-scripts.ts";
 import { configKey } from "#api/validation/names.ts";
-import { mayStopCommandAnnotation } from "#capabilities/rollouts/contract/busy/annotations.ts";
+import { mayStopCommandAnnotation } from "#capabilities/rollouts/contract/not-now-names.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "#capabilities/volumes/contract/volume-names.ts";
 import { jsonAs } from "#lib/parse-json.ts";
 import { Value } from "../value.ts";

@@ -1,5 +1,5 @@
 /** The labels for "not now". They belong into the pod's template, also if they stand in `deploy.labels`. */
-import { mayStopContainerAnnotation, questionAnnotations } from "#capabilities/rollouts/contract/busy/annotations.ts";
+import { mayStopContainerAnnotation, questionAnnotations } from "#capabilities/rollouts/contract/not-now-names.ts";
 import type { Value } from "../value.ts";
 import { toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";

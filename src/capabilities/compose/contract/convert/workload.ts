@@ -4,7 +4,7 @@ import { describeInstruction, findInstruction, listInstructions } from "#api/rul
 import { labelKey } from "#api/validation/names.ts";
 import { devicePrefix } from "#capabilities/devices/contract/device-names.ts";
 import { contentAnnotation, steeringAnnotations } from "#capabilities/rollouts/contract/annotations.ts";
-import { questionAnnotations } from "#capabilities/rollouts/contract/busy/annotations.ts";
+import { questionAnnotations } from "#capabilities/rollouts/contract/not-now-names.ts";
 import { assert } from "#lib/assert.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { appNameLabel } from "../annotations.ts";

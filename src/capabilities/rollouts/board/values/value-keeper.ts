@@ -15,12 +15,11 @@ import type { Fault } from "#lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
-import { hasStopQuestion } from "../../contract/busy/annotations.ts";
-import { isRefusal } from "../../contract/busy/stop-request.ts";
+import { isRefusal } from "../../contract/not-now.ts";
+import { hasStopQuestion } from "../../contract/not-now-names.ts";
 import { podProjectLabel } from "../../contract/projects/membership.ts";
 import { buildOwnValuesCondition, nameSentValues, type SentValues } from "../../contract/values/own-values.ts";
-import { askContainer, limitOf } from "../busy/ask-container.ts";
-import { WaitRecord } from "../busy/wait-record.ts";
+import { askContainer, limitOf, WaitRecord } from "../ask-container.ts";
 import {
   type BoardValues,
   layOverObjects,

@@ -8,8 +8,8 @@ import { findCondition, isConditionTrue } from "#api/meta/condition.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { parseTime } from "#api/meta/time.ts";
 import { dependencyWaitReason, failureReasons, isUnreported } from "#api/rules/pod-health.ts";
-import { mayStopCondition, passedTurnCondition } from "../busy/annotations.ts";
 import { nextVersionCondition } from "../next-version.ts";
+import { mayStopCondition, passedTurnCondition } from "../not-now-names.ts";
 import { wentBackReason } from "../trial.ts";
 import { boardCopy } from "./membership.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { readStopQuestion } from "./stop-question.ts";
+import { readStopQuestion } from "./not-now.ts";
 
 const containers = [{ name: "till", ports: [{ name: "web", containerPort: 8080 }] }, { name: "printer" }];
 const read = (given: Readonly<Record<string, string>>) => {

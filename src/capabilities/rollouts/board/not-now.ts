@@ -1,19 +1,72 @@
-/** Asks a pod and its siblings again and again while an update waits for them, and decides when its turn may begin. */
+/** The board's side of "not now" (`contract/not-now.ts`): it answers the requests, and keeps a turn's pods running until all agree. */
 
 import { join } from "node:path";
 import pLimit from "p-limit";
 import type { ExtensionHost } from "#agent/extension.ts";
+import type { SliceView } from "#agent/slice/slice-view.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { isPodActive } from "#api/kinds/pod-state.ts";
 import { containerOrderAnnotation } from "#api/rules/container-order.ts";
 import { lifetimes } from "#lib/lifetimes.ts";
 import { sameJson } from "#lib/same-json.ts";
-import { hasStopQuestion } from "../../contract/busy/annotations.ts";
-import { isBeingStopped, isRefusal, type StopAnswer, stopRequest } from "../../contract/busy/stop-request.ts";
-import { turnOrder } from "../../contract/projects/membership.ts";
-import { projectOfPod } from "../pod-groups.ts";
-import { askContainer, askEveryMs, limitOf } from "./ask-container.ts";
-import { WaitRecord } from "./wait-record.ts";
+import {
+  buildMayStopCondition,
+  buildPassedTurnCondition,
+  isBeingStopped,
+  isRefusal,
+  type StopAnswer,
+  stopRequest,
+  withoutStop,
+} from "../contract/not-now.ts";
+import { hasStopQuestion, stopRequestAnnotation } from "../contract/not-now-names.ts";
+import { turnOrder } from "../contract/projects/membership.ts";
+import { askContainer, askEveryMs, limitOf, WaitRecord } from "./ask-container.ts";
+import { projectOfPod, withSiblings } from "./pod-groups.ts";
+
+export class StopRequests {
+  readonly #host: ExtensionHost;
+  readonly #asked = new Map<string, AskedPod>();
+  /** The uids of the pods whose stop has begun. */
+  readonly #released = new Set<string>();
+
+  constructor(host: ExtensionHost) {
+    this.#host = host;
+  }
+
+  /** Follows the pods' requests. Returns the view without the deletions that wait for a container's yes. */
+  withKeptPods(view: SliceView): SliceView {
+    for (const [uid, asked] of this.#asked) {
+      if (view.pods.has(uid)) continue;
+      asked.end();
+      this.#asked.delete(uid);
+    }
+    for (const [uid, pod] of view.pods) {
+      const isNew = pod.metadata.annotations?.[stopRequestAnnotation] !== undefined && !this.#asked.has(uid);
+      if (isNew) this.#asked.set(uid, new AskedPod(this.#host, uid, this.#released));
+      this.#asked.get(uid)?.update(pod, withSiblings(pod, view.pods));
+    }
+    const uids = new Set(this.#asked.values().flatMap(({ kept }) => kept));
+    for (const uid of this.#released) if (!view.pods.has(uid)) this.#released.delete(uid);
+    for (const [uid, pod] of view.pods) if (isBeingStopped(pod) && !uids.has(uid)) this.#released.add(uid);
+    const kept = Array.from(view.pods).filter(([uid]) => uids.has(uid));
+    if (kept.length === 0) return view;
+    return { ...view, pods: new Map([...view.pods, ...kept.map(([uid, pod]) => [uid, withoutStop(pod)] as const)]) };
+  }
+
+  conditionFor(uid: string): ReturnType<typeof buildMayStopCondition> | undefined {
+    const answer = this.#asked.get(uid)?.answer;
+    return answer && buildMayStopCondition(answer);
+  }
+
+  passedTurnFor(uid: string): ReturnType<typeof buildPassedTurnCondition> {
+    const answer = this.#asked.get(uid)?.answer;
+    return answer && buildPassedTurnCondition(answer);
+  }
+
+  end(): void {
+    for (const asked of this.#asked.values()) asked.end();
+  }
+}
 
 interface Request {
   readonly pod: Pod;
@@ -27,7 +80,8 @@ interface Request {
   readonly turn: number | undefined;
 }
 
-export class AskedPod {
+/** Asks a pod and its siblings again and again while an update waits for them, and decides when its turn may begin. */
+class AskedPod {
   readonly #host: ExtensionHost;
   readonly #uid: string;
   /** The uids of the board's pods whose stop has begun. That is never taken back. */

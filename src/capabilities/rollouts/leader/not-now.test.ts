@@ -18,14 +18,9 @@ import {
   web,
 } from "#test/support/capabilities/rollouts/leader/stages/rollout-fleet.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
-import { evenIfBusyAnnotation, mayStopCondition, passedTurnCondition } from "../../contract/busy/annotations.ts";
-import {
-  buildMayStopCondition,
-  buildPassedTurnCondition,
-  readStopAnswer,
-  stopRequest,
-} from "../../contract/busy/stop-request.ts";
-import { serviceOfPod } from "../../contract/projects/board-copies.ts";
+import { buildMayStopCondition, buildPassedTurnCondition, readStopAnswer, stopRequest } from "../contract/not-now.ts";
+import { evenIfBusyAnnotation, mayStopCondition, passedTurnCondition } from "../contract/not-now-names.ts";
+import { serviceOfPod } from "../contract/projects/board-copies.ts";
 
 let fleet: RolloutFleet;
 afterEach(() => fleet.small.stop());

@@ -9,8 +9,8 @@ import { jobResource } from "#api/kinds/batch/job.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { type Cause, forbidden, invalid } from "#api/validation/cause.ts";
-import { questionAnnotations } from "../../contract/busy/annotations.ts";
-import { type QuestionedPod, readStopQuestion } from "../../contract/busy/stop-question.ts";
+import { type QuestionedPod, readStopQuestion } from "../contract/not-now.ts";
+import { questionAnnotations } from "../contract/not-now-names.ts";
 
 const workloadResources = [daemonSetResource, deploymentResource, statefulSetResource, jobResource, cronJobResource];
 

@@ -3,8 +3,8 @@ import { findCondition } from "#api/meta/condition.ts";
 import { formatTime } from "#api/meta/time.ts";
 import { containerOrderAnnotation } from "#api/rules/container-order.ts";
 import { type RolloutBench, rolloutBench, sensorPod } from "#test/support/capabilities/rollouts/board/rollout-bench.ts";
-import { mayStopCondition } from "../../contract/busy/annotations.ts";
-import { type StopRequest, stopRequest } from "../../contract/busy/stop-request.ts";
+import { type StopRequest, stopRequest } from "../contract/not-now.ts";
+import { mayStopCondition } from "../contract/not-now-names.ts";
 
 let bench: RolloutBench;
 let exitCode: number | "hangs";

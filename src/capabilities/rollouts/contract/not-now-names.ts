@@ -1,5 +1,7 @@
-/** The annotations with which a running container says "not now" (`docs/design/rollouts.md`). */
+/** The annotations, conditions and service of "not now" (`not-now.ts`). They lie apart, because every board loads them. */
+
 import type { AnnotatedObject } from "#api/meta/json-annotation.ts";
+import { defineService } from "#lib/parts/part-service.ts";
 
 /** In a pod's template: a command that is run before an update, reboot or upgrade. Any exit code but 0 means "not now". */
 export const mayStopCommandAnnotation = "bramble.io/may-stop-command";
@@ -31,3 +33,18 @@ export const questionAnnotations: readonly string[] = [
 export function hasStopQuestion({ metadata: { annotations = {} } }: AnnotatedObject): boolean {
   return mayStopCommandAnnotation in annotations || mayStopHttpAnnotation in annotations;
 }
+
+/** With this, a board asks its containers before it reboots, or restarts for an upgrade. */
+export interface RestartQuestion {
+  /** Names a container that says "not now" within its limit; undefined if the board may restart. Never rejects. */
+  ask(): Promise<string | undefined>;
+  /** Stops counting the time until the next question. */
+  pause(): void;
+}
+
+export type RestartPurpose = "reboot" | "upgrade" | "settings";
+
+/** The limits begin again only with another `round`. */
+export type OpenRestartQuestion = (purpose: RestartPurpose, round: string) => Promise<RestartQuestion>;
+
+export const restartQuestionService = defineService<OpenRestartQuestion>("questions before a restart");
