@@ -11,7 +11,7 @@ import type { PodHistories } from "./pod-histories.ts";
 import type { SavedSet } from "./saved-sets.ts";
 
 /** How long a service that does not work, or has no pod, keeps its siblings from being saved. */
-export const patienceMs = 120_000;
+export const siblingTimeoutMs = 120_000;
 
 export interface SavingFacts {
   readonly histories: PodHistories;
@@ -47,10 +47,10 @@ export async function chooseGoodPods({ pods, saved }: Group, facts: SavingFacts)
   if (isHalf && pods.some(isTerminating)) return saved;
   // Right before a turn, pods that have not worked yet are still the only whole revision to stay on.
   const mustWait = isHalf || (found.some(({ good }) => !good) && !live.some(isTurnNear));
-  if (mustWait && facts.wait(live) < patienceMs) return saved;
+  if (mustWait && facts.wait(live) < siblingTimeoutMs) return saved;
   const failing = found.filter(({ pod }) => {
     const { status, unreadyMs } = histories.podHistory(pod, false);
-    return unreadyMs >= patienceMs || isFailing({ ...pod, status }, nowMs);
+    return unreadyMs >= siblingTimeoutMs || isFailing({ ...pod, status }, nowMs);
   });
   // As for the leader, no service is left out if none works.
   const names = failing.length === found.length ? [] : failing.map(({ pod }) => serviceOfPod(pod));

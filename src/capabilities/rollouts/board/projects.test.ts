@@ -8,7 +8,7 @@ import { podObject } from "#test/support/agent/test-board.ts";
 import { type RolloutBench, rolloutBench } from "#test/support/capabilities/rollouts/board/rollout-bench.ts";
 import { nextVersionCondition } from "../contract/next-version.ts";
 import { mayStopCondition, passedTurnCondition } from "../contract/not-now-names.ts";
-import { patienceMs } from "./choose-good-pods.ts";
+import { siblingTimeoutMs } from "./choose-good-pods.ts";
 
 let bench: RolloutBench;
 /** The images that ran together, after each start of a container. */
@@ -331,7 +331,7 @@ describe("a board that goes back alone", () => {
     const services = ["db", "printer", "scale", "till"];
     const one = { ...first, services };
     put(pod("db-1", one), pod("printer-crashes", one), pod("till-1", one));
-    await bench.pass(patienceMs - 20_000);
+    await bench.pass(siblingTimeoutMs - 20_000);
     expect(await listSaved()).toEqual([]);
     await bench.pass(40_000);
     expect(await listSaved()).toEqual(["db-1", "printer-crashes", "till-1"]);
