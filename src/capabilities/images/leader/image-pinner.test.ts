@@ -16,6 +16,7 @@ import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { listAnnouncedPods } from "../contract/announced-version.ts";
 import { imagePinResource } from "../contract/image-pin.ts";
 import { loadedImageResource } from "../contract/loaded-image.ts";
+import { answerImageQuestion } from "./answer-image-question.ts";
 import { imagePinController } from "./image-pin/reconcile.ts";
 import { ImagePinner, type LookUpImage } from "./image-pinner.ts";
 import { imagesLeader } from "./images-leader.ts";
@@ -241,4 +242,33 @@ it("where they are alike, the scheduler asks no registry", async () => {
   await createPod("a", "one", "Always");
   await expect.poll(() => placed("a")).toBe("b1");
   expect(registry.asked).toBe(0);
+});
+
+it("a board gets the build of the announced service that it asks about, though another has the same tag", async () => {
+  const use = { image: "shop:1", policy: "Always" };
+  const nextPod = (controllerUID: string) => ({
+    images: [use],
+    pullSecrets: [],
+    successor: { controllerUID, revision: "2" },
+  });
+  const next = JSON.stringify({ version: "two", ...nextPod("till"), siblings: [nextPod("added")] });
+  const speaker = await createPod("old", "one", "Never", { nodeName: "b1" }, { [nextVersionAnnotation]: next });
+  const digests: unknown[] = [];
+  const send = (_board: string, _kind: string, body: Uint8Array) =>
+    void digests.push(JSON.parse(new TextDecoder().decode(body)).build?.digest);
+  const options = { links: { send }, pods: informers.for(podResource), clock: server.clock, log: silentLogger };
+  const question = {
+    id: "1",
+    namespace: "default",
+    name: "old",
+    uid: speaker.metadata.uid ?? "",
+    ...use,
+    nextVersion: "two",
+  };
+  for (const pinner of voters.slice(0, 1))
+    for (const rollout of ["till 2", "added 2", "till 2"]) {
+      await answerImageQuestion({ ...options, pinner }, "b1", { ...question, rollout }, end.signal);
+      registry.build = 2;
+    }
+  expect(digests).toEqual([digestOf(1), digestOf(2), digestOf(1)]);
 });
