@@ -6,6 +6,7 @@ import { policyAnnotation } from "#capabilities/rollouts/contract/annotations.ts
 import { appliedAnnotation } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { brambleProcess } from "#test/lab/bramble-process.ts";
 import { FleetApi } from "#test/lab/fleet-api.ts";
+import { waitForRollout } from "#test/lab/fleet-daemon-set.ts";
 import type { Lab } from "#test/lab/lab.ts";
 import { boardNamed } from "#test/lab/lab-record.ts";
 import { lastRelease } from "#test/lab/last-release.ts";
@@ -18,23 +19,24 @@ import { dropProfile, keepProfile } from "../profile/profiles.ts";
 import { figureOf, inTurns } from "./in-turns.ts";
 
 const services = ["db", "sensor", "till"];
+const policyName = "brisk";
 const checkEveryMs = 500;
 const rolloutMsMax = 600_000;
 
 /** The stages and the pace of `gradual`, with short waits. */
-const policy = {
+const buildPolicy = (deadlineSeconds: number) => ({
   apiVersion: "bramble.io/v1",
   kind: "RolloutPolicy",
-  metadata: { name: "brisk" },
+  metadata: { name: policyName },
   spec: {
     stages: [{ name: "first", count: 1 }, { name: "tenth", count: "10%" }, { name: "rest" }].map((stage) => ({
       ...stage,
       waitSeconds: 1,
     })),
     maxUnavailable: "25%",
-    deadlineSeconds: 20,
+    deadlineSeconds,
   },
-};
+});
 
 const statesSchema = z.object({
   items: z.array(
@@ -46,9 +48,9 @@ export async function revision(bench: BenchRun): Promise<void> {
   const { boards = 48, report } = bench;
   const shape = { boards: 1, voters: 1 };
   await onNewLabs([shape, { ...shape, build: lastRelease.commit }], async (labs) => {
-    const rollOut = (lab: Lab, version: number) => applyAndWait(lab, version, lab === labs[0]);
+    const rollOut = (lab: Lab, version: number) => applyAndWait(lab, version, boards, lab === labs[0]);
     await using simulated = new AsyncDisposableStack();
-    for (const lab of labs) simulated.use(await joinSimulatedBoards(lab, boards, bench.directory));
+    await Promise.all(labs.map(async (lab) => simulated.use(await joinSimulatedBoards(lab, boards, bench.directory))));
     await Promise.all(labs.map((lab) => rollOut(lab, 1)));
     // The warm-up, because the first version has no turns.
     await Promise.all(labs.map((lab) => rollOut(lab, 2)));
@@ -65,11 +67,17 @@ export async function revision(bench: BenchRun): Promise<void> {
 }
 
 /** Waits until the version is good, because that costs writes too. Each version is a further attempt of each RolloutState. */
-async function applyAndWait(lab: Lab, version: number, hasProject: boolean): Promise<void> {
-  const items = [policy, ...buildObjects(version, hasProject)];
-  const apply = ["apply", "--server-side", "--validate=false", "-f", "-"];
-  await lab.kubectl(apply, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+async function applyAndWait(lab: Lab, version: number, boards: number, hasProject: boolean): Promise<void> {
+  const apply = (...items: object[]) =>
+    lab.kubectl(
+      ["apply", "--server-side", "--validate=false", "-f", "-"],
+      JSON.stringify({ apiVersion: "v1", kind: "List", items }),
+    );
   const api = new FleetApi(lab.record.name, boardNamed(lab.record, "b1"), { keepsConnection: true, isPatient: true });
+  await apply(buildPolicy(rolloutMsMax / 1_000), ...buildObjects(version, hasProject));
+  for (const name of services) await waitForRollout(api, name, boards, checkEveryMs);
+  // The last stage is watched until the deadline, which a busy machine would miss if it were short from the start.
+  await apply(buildPolicy(1));
   const isGood = async () => {
     const text = await api.send("GET", "/apis/bramble.io/v1/namespaces/default/rolloutstates");
     const states = statesSchema.parse(JSON.parse(text)).items.map(({ status }) => status);
@@ -82,7 +90,7 @@ async function applyAndWait(lab: Lab, version: number, hasProject: boolean): Pro
 }
 
 function buildObjects(version: number, hasProject: boolean): readonly object[] {
-  const settings = { [policyAnnotation]: policy.metadata.name };
+  const settings = { [policyAnnotation]: policyName };
   const digest = String(version);
   const labels = { [composeProjectLabel]: "shop" };
   const project = {
