@@ -1,7 +1,8 @@
-/** What a prune, a backup and the trash make of a Project and its global services. */
+/** What a prune, a theft, a backup and the trash make of a Project and its global services. */
 
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { pathOfObject } from "#api/api-path.ts";
+import { secretResource } from "#api/kinds/secret.ts";
 import { findNeededValues } from "#api/requests/find-needed-values.ts";
 import { listObjects, mergePatch } from "#api/requests/plain-objects.ts";
 import { recreateObject } from "#api/requests/recreate-object.ts";
@@ -9,6 +10,8 @@ import { applyOrderOf } from "#api/rules/manifests/plan-prune.ts";
 import type { SendRequest } from "#api/send-request.ts";
 import { listRecords } from "#capabilities/applications/contract/deleted/deleted-application.ts";
 import { namespaceManifests } from "#capabilities/backups/leader/namespace-objects.ts";
+import { secretHolding } from "#capabilities/theft/contract/holding.ts";
+import { theftRecord, toExposure } from "#capabilities/theft/contract/theft-record.ts";
 import { successBody } from "#client/reply.ts";
 import type { Loose } from "#test/support/apiserver/test-api.ts";
 import { ProjectFleet } from "#test/support/capabilities/rollouts/leader/projects/project-fleet.ts";
@@ -67,6 +70,32 @@ it("a prune leaves the values of the last good revision, which no pod has any mo
   await changeTill("three", "v4");
   const maps = (await list("configmaps")).filter(({ metadata }) => metadata.name === "one");
   expect([...(await findNeededValues(send, maps)).values()]).toEqual([expect.stringMatching(/^for revision \d+ of/)]);
+});
+
+it("a failed revision is not undone to a password that was stolen with a board", async () => {
+  const { client } = fleet.small;
+  const setTill = (image: string) => {
+    const containers = [{ name: "till", image, envFrom: [{ secretRef: { name: "db" } }] }];
+    return mergePatch(send, till, { spec: { template: { spec: { containers } } } });
+  };
+  await mergePatch(send, project, { metadata: { annotations: { "bramble.io/auto-rollback": "true" } } });
+  const body = { metadata: { name: "db" }, stringData: { password: "first" } };
+  await send({ method: "POST", path: `${core}/secrets`, body });
+  await setTill("v3");
+  await fleet.runs("db=v1 till=v3");
+  await fleet.is("Complete");
+  const secret = await client.get(secretResource, { namespace, name: "db" });
+  const facts = { secret: () => secret, rootCa: undefined, schedules: [] };
+  await client.create(
+    secretResource,
+    theftRecord("van", [toExposure(secretHolding(namespace, "db", "a Secret"), facts)]),
+  );
+  await mergePatch(send, `${core}/secrets/db`, { stringData: { password: "second" } });
+  await setTill("crashes");
+  await fleet.is("Stopped");
+  await fleet.small.pass(3_000);
+  const message = expect.stringContaining("the fleet does not go back, because the stolen board van had");
+  expect(await fleet.status()).toMatchObject({ phase: "Stopped", message });
 });
 
 const kinds = ["daemonsets", "configmaps", "secrets", "projects"];
