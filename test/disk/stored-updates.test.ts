@@ -5,7 +5,9 @@ import { join } from "node:path";
 import { assert, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { secretResource } from "#api/kinds/secret.ts";
+import { projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
 import { KeptRecords } from "#capabilities/volumes/board/kept/kept-records.ts";
+import { migrateState } from "#migrations/migrate-state.ts";
 import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
 import { testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
@@ -100,21 +102,22 @@ describe("the data from before an image update", () => {
 });
 
 it("a Compose project returns to its previous file, and keeps the value from its .env", () =>
-  askVoter(unpackFixture(format, "data.tar.gz"), async (client) => {
+  askVoter(unpackFixture(format, "data.tar.gz"), async (client, state) => {
     const namespace = "wiki";
     async function readEdition(): Promise<string | undefined> {
       const { spec } = await client.get(deploymentResource, { namespace, name: "wiki" });
       return spec.template.spec.containers[0]?.env?.find(({ name }) => name === "EDITION")?.value;
     }
     expect(await readEdition()).toBe("second");
+    await migrateState(state, new AbortController().signal);
+    const readFile = async (name = "") =>
+      atob((await client.get(secretResource, { namespace, name })).data?.["compose.yaml"] ?? "");
+    const { files } = (await client.get(projectResource, { namespace, name: "wiki" })).spec;
     const actions = { connect: async () => connectionTo(client.transport) };
-    // The second undo shows that the newer file was kept, too.
-    for (const edition of ["first", "second"]) {
-      const undone = await brambleCommand("rollout undo app/wiki -n wiki", { actions });
-      expect(undone.code, undone.err).toBe(0);
-      const kept = await client.get(secretResource, { namespace, name: "wiki-compose-file" });
-      expect(atob(kept.data?.["compose.yaml"] ?? "")).toContain(`EDITION: ${edition}`);
-      const values = await client.get(secretResource, { namespace, name: "wiki-environment" });
-      expect(values.data).toEqual({ EDITION: btoa(edition), PASSWORD: btoa("not-a-real-one") });
-    }
+    const undone = await brambleCommand("rollout undo app/wiki -n wiki", { actions });
+    expect(undone.code, undone.err).toBe(0);
+    expect(await readFile("wiki-compose-file")).toContain("EDITION: first");
+    const values = await client.get(secretResource, { namespace, name: "wiki-environment" });
+    expect(values.data).toEqual({ EDITION: btoa("first"), PASSWORD: btoa("not-a-real-one") });
+    expect(await readFile(files), "the first revision keeps the newer file").toContain("EDITION: second");
   }));

@@ -268,3 +268,15 @@ it("deletes a revision's files with the last revision that names them", async ()
   expect(named).toHaveLength(11);
   expect(await listNames("secrets")).toEqual(["shop-compose-file", ...named.sort()]);
 });
+
+it("takes the pods along when the project is renamed, and leaves no Project behind", async () => {
+  await up({ till: "v1" });
+  await settles("till=v1");
+  const before = await fleet.uidsOf("till");
+  await up({ till: "v1" }, "-p store -n shop --force-conflicts");
+  await until(
+    "the pods have the new name",
+    async () => (await listNames("pods -l bramble.io/project=shop.store")).length === 4,
+  );
+  expect([await listNames("projects"), await fleet.uidsOf("till")]).toEqual([["shop.store"], before]);
+});

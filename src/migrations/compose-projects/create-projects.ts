@@ -5,7 +5,7 @@
 
 import { apiPath, pathOfObject } from "#api/api-path.ts";
 import { applyManager } from "#api/requests/apply-object.ts";
-import { findObject, listObjects, mergePatch } from "#api/requests/plain-objects.ts";
+import { findObject, listObjects, mergePatch, readObject } from "#api/requests/plain-objects.ts";
 import { composeProjectLabel, findGroup } from "#api/rules/applications/application-ref.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { sourceAnnotation, sourceManager } from "#api/rules/manifests/plan-prune.ts";
@@ -24,6 +24,7 @@ import {
 import { appliedAnnotation, readAppliedDigest } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { messageOf } from "#lib/errors.ts";
 import { sameJson } from "#lib/same-json.ts";
+import { findKeptFiles, keepFirstFiles, nameFirstFiles } from "./keep-files.ts";
 
 /** The next apply may overwrite what this manager has written. */
 const asPatch = { fieldManager: "bramble-patch" };
@@ -98,12 +99,22 @@ async function createProject(send: SendRequest, services: readonly PlainObject[]
   const source = readAnnotation(first, sourceAnnotation);
   const annotations = { ...settings, ...(source && { [sourceAnnotation]: source }) };
   const metadata = { name, labels: { [composeProjectLabel]: name }, annotations };
-  const body = { apiVersion: "bramble.io/v1", kind: "Project", metadata, spec: { services: toEntries(services) } };
+  const kept = source === undefined ? await findKeptFiles(send, namespace, name) : undefined;
+  const files = stored === undefined ? kept && nameFirstFiles(kept) : readProjectSpec(stored).files;
+  const body = {
+    apiVersion: "bramble.io/v1",
+    kind: "Project",
+    metadata,
+    spec: { services: toEntries(services), files },
+  };
   // After a way back to 0.9.0, the Project exists, and that release may have changed the settings.
   if (stored !== undefined) await mergePatch(send, path, body, asPatch);
   else await send({ method: "POST", path: apiPath({ resource: "projects", namespace }), query: asPatch, body });
   if (stored === undefined || listApplies(stored).length === 0)
     await mergePatch(send, path, { metadata: { managedFields: assignFields(first, sets, Object.keys(settings)) } });
+  // The project runs without its files, for which a quota may have no space.
+  if (kept !== undefined && files === nameFirstFiles(kept))
+    await keepFirstFiles(send, kept, await readObject(send, path)).catch(ignoreStatus(403));
   for (const service of due) {
     const removals = Object.fromEntries(listLeavingKeys(service).map((key) => [key, null]));
     const marks = { ...removals, [appliedAnnotation]: readAppliedDigest(service) };

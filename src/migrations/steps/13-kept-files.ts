@@ -4,7 +4,7 @@ import { isSecret } from "#api/kinds/kind-guards.ts";
 import { keptSecretType } from "#capabilities/compose/contract/annotations.ts";
 import type { ObjectStep } from "../step.ts";
 
-/** The previous files stay until the next apply, because the record covers them. Nothing reads them. */
+/** The previous files stay until the next apply, because the record covers them. */
 export const keptFiles: ObjectStep = {
   format: 7,
   kinds: ["Secret"],

@@ -76,7 +76,7 @@ export function pageHands({ page, url }: Owner): Hands {
     async undo(application) {
       await open(application);
       await press("Undo the last change");
-      await confirm("Undo", `${application} returns to its earlier settings.`);
+      await confirm("Undo", `${application} returns to revision`);
     },
     async restart(application) {
       await open(application);

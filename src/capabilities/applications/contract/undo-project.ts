@@ -12,7 +12,7 @@ import { appNameLabel, nameKeptSecret, projectLabel } from "#capabilities/compos
 import { hasSameContent } from "#capabilities/compose/contract/apply/borrowed-rights.ts";
 import { findLeftovers, retireLeftovers } from "#capabilities/compose/contract/apply/leftovers.ts";
 import { repeatFailedRuns } from "#capabilities/compose/contract/apply/run-again.ts";
-import { hasSameFiles, keepProject, nameRestoredFiles } from "#capabilities/compose/contract/kept-files.ts";
+import { hasSameFiles, keepProject, nameEarlierFiles } from "#capabilities/compose/contract/kept-files.ts";
 import { isEntryOf, isProjectObject, readProjectSpec } from "#capabilities/compose/contract/seal-project.ts";
 import { createProjectReader } from "#capabilities/rollouts/contract/history/project-reader.ts";
 import { readAppliedDigest } from "#capabilities/rollouts/contract/projects/membership.ts";
@@ -44,14 +44,16 @@ export async function planProjectUndo(
   const quiet = withoutServerWarnings({ ...session, io: { ...session.io, err: () => {}, warn: () => {} } });
   const reader = { session: quiet, key, objects, unlock };
   const present = findFiles(reader, nameKeptSecret(key));
-  const deleted = wanted === 0 ? findFiles(reader, nameRestoredFiles(nameKeptSecret(key))) : undefined;
-  if (deleted !== undefined) {
-    const files = await restoreFiles(reader, deleted, undefined, []);
-    return planWrites(session, reader, { project, present, files, applied: files.applied, revision: undefined });
-  }
   const revisions = await readProjectHistory(quiet.request, project);
   const { isMade, current } = await createProjectReader(quiet.request)(project);
   const revision = chooseRevision({ project, revisions, wanted, isChanged: !isMade });
+  const hasSameServices = sameJson(revision?.applied.services, readProjectSpec(project).services);
+  const isSameApply = hasSameServices && revision?.applied.files === readProjectSpec(project).files;
+  const loose = wanted === 0 && !isSameApply ? findFiles(reader, nameEarlierFiles(nameKeptSecret(key))) : undefined;
+  if (loose !== undefined) {
+    const files = await restoreFiles(reader, loose, undefined, []);
+    return planWrites(session, reader, { project, present, files, applied: files.applied, revision: undefined });
+  }
   if (revision === undefined) return undefined;
   const { applied } = revision;
   const secret = findFiles(reader, applied.files);
@@ -59,8 +61,7 @@ export async function planProjectUndo(
   if (isMade && revision.number === current?.number && hasFiles)
     throw new UsageError(`revision ${revision.number} is the current one already: see \`bramble rollout history\``);
   // After `set image`, only templates differ, and nobody needs the keys of encrypted files.
-  const needsFiles =
-    secret !== undefined && !(hasFiles && sameJson(applied.services, readProjectSpec(project).services));
+  const needsFiles = secret !== undefined && !(hasFiles && hasSameServices);
   const earlier = revisions.filter(({ number }) => number < revision.number).reverse();
   const files = needsFiles ? await restoreFiles(reader, secret, applied, earlier) : undefined;
   const step = await planWrites(session, reader, { project, present, files, applied, revision });
@@ -74,7 +75,7 @@ interface Undo {
   readonly present: PlainObject | undefined;
   readonly files: RestoredFiles | undefined;
   readonly applied: RevisionRecord["applied"];
-  /** Undefined for the files of a deleted project, which become a new revision. */
+  /** Undefined for earlier files that are in no revision. They become a new revision. */
   readonly revision: KeptRevision | undefined;
 }
 

@@ -21,9 +21,21 @@ export function hasSameFiles(one: PlainObject, other: PlainObject): boolean {
   return sameJson(readFiles(one), readFiles(other));
 }
 
-/** Names the Secret with the files of a deleted project that was restored into a newer one. The next apply removes it. */
-export function nameRestoredFiles(keptSecret: string | undefined): string {
-  return `${keptSecret}-restored`;
+/** Names the Secret with files that are in no revision, such as those of a deleted project. The next apply removes it. */
+export function nameEarlierFiles(keptSecret: string | undefined): string {
+  return `${keptSecret}-earlier`;
+}
+
+/** Keeps the files of `earlier` for the next undo. They go with the `present` ones. Throws `ApiError`. */
+export async function keepEarlierFiles(
+  send: SendRequest,
+  present: PlainObject,
+  earlier: PlainObject,
+  isTrusted: boolean,
+) {
+  const { name = "", uid = "" } = present.metadata;
+  const metadata = { name: nameEarlierFiles(name), ownerReferences: [{ apiVersion: "v1", kind: "Secret", name, uid }] };
+  await recordTrust(send, [await writeFiles(send, earlier, metadata)], isTrusted);
 }
 
 /** Undefined if the user may not list them. */
@@ -82,8 +94,8 @@ export async function keepProject(
     if (isTrusted) written.push(copy);
   }
   const stored = await listKeptSecrets(send, namespace);
-  const restored = stored?.find(({ metadata }) => metadata.name === nameRestoredFiles(name));
-  if (restored !== undefined) await deleteObject(send, restored);
+  const earlier = stored?.find(({ metadata }) => metadata.name === nameEarlierFiles(name));
+  if (earlier !== undefined) await deleteObject(send, earlier);
   await recordTrust(send, written, isTrusted, stored && new Set(stored.map(({ metadata }) => metadata.name)));
 }
 

@@ -14,10 +14,10 @@ import { keptFilesManager } from "./annotations.ts";
 import { hashWithSalt } from "./salt-content.ts";
 
 /** `present` is false in a record that does not vouch for the files. */
-const recordsSchema = z.record(z.string(), z.object({ present: z.boolean(), digest: z.string() }));
+const recordsSchema = z.record(z.string(), z.looseObject({ present: z.boolean(), digest: z.string() }));
 
 /** On a Namespace: digests of the kept Compose files that an administrator has written, by their Secrets' names. */
-const trustedFiles = defineJsonAnnotation("bramble.io/trusted-files", recordsSchema);
+export const trustedFiles = defineJsonAnnotation("bramble.io/trusted-files", recordsSchema);
 
 const unlessForbidden = ignoreStatus(httpStatus.forbidden);
 

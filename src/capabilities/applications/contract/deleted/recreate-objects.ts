@@ -12,7 +12,7 @@ import type { RequestSession } from "#api/typed-requests.ts";
 import { warn } from "#api/typed-requests.ts";
 import { withinNamespaceQuery } from "#api/within-namespace.ts";
 import { limitsPods } from "#capabilities/backups/contract/restorable-objects.ts";
-import { hasSameFiles, nameRestoredFiles, writeFiles } from "#capabilities/compose/contract/kept-files.ts";
+import { hasSameFiles, keepEarlierFiles } from "#capabilities/compose/contract/kept-files.ts";
 import { findTrust, recordTrust } from "#capabilities/compose/contract/trusted-files.ts";
 import { isClaimObject } from "#capabilities/compose/contract/workload-data.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
@@ -29,16 +29,14 @@ export async function findOtherFiles(
   return file === undefined || present === undefined || hasSameFiles(file, present) ? undefined : present;
 }
 
-/** Keeps the deleted files beside the present ones, so that an undo returns to them. They go with the present ones. */
-export async function keepRestoredFiles(
+/** Keeps the deleted files beside the `present` ones, so that an undo returns to them. */
+export async function keepAsEarlierFiles(
   { request }: RequestSession,
   deleted: DeletedApplication,
-  { apiVersion, kind, metadata: { name = "", uid = "" } }: PlainObject,
+  present: PlainObject,
 ): Promise<void> {
   const file = findFile(deleted);
-  if (file === undefined) return;
-  const metadata = { name: nameRestoredFiles(name), ownerReferences: [{ apiVersion, kind, name, uid }] };
-  await recordTrust(request, [await writeFiles(request, file, metadata)], await findTrust(deleted.home, file));
+  if (file !== undefined) await keepEarlierFiles(request, present, file, await findTrust(deleted.home, file));
 }
 
 /**

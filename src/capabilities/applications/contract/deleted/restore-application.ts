@@ -22,7 +22,7 @@ import { listStolenValues } from "../stolen-values.ts";
 import { buildRecordData, type DeletedApplication, type StoredRecord } from "./deleted-application.ts";
 import { findSuccessor } from "./find-successor.ts";
 import { type LocatedClaim, locateData } from "./locate-data.ts";
-import { createIfMissing, findOtherFiles, keepRestoredFiles, recreateObjects } from "./recreate-objects.ts";
+import { createIfMissing, findOtherFiles, keepAsEarlierFiles, recreateObjects } from "./recreate-objects.ts";
 
 export interface ApplicationRestore {
   /** The effects to which a person must agree. Empty if the restore only brings back what is gone. */
@@ -132,7 +132,7 @@ async function restoreObjects(
   await recreateObjects(session, otherFiles === undefined ? deleted : { ...deleted, objects: [] }, force);
   if (deleted.isTooLarge === true) return `The objects of ${name} were too large to keep: apply its files.`;
   if (otherFiles === undefined) return undefined;
-  await keepRestoredFiles(session, deleted, otherFiles);
+  await keepAsEarlierFiles(session, deleted, otherFiles);
   return `${name} keeps the files that were applied since. To return to the deleted files and values: bramble rollout undo app/${name} -n ${namespace}`;
 }
 

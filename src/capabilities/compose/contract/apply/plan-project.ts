@@ -22,7 +22,7 @@ import { parseWorkloads } from "../workload-data.ts";
 import { chooseSalt, withSalt } from "./choose-salt.ts";
 import { refuseDataLoss, warnOfVolumesElsewhere } from "./data-loss.ts";
 import { findLeftovers, type Leftovers, retireLeftovers } from "./leftovers.ts";
-import { readLiveObjects } from "./live-objects.ts";
+import { fetchLiveObjects, readLiveObjects } from "./live-objects.ts";
 import {
   findForbiddenNamespace,
   refuseForbiddenNetworks,
@@ -117,7 +117,7 @@ export async function planProject(
     async findLeftovers() {
       const explain = options.isBrief ? () => {} : session.io.err;
       leftovers = await findLeftovers(session, { ...converted, objects }, fieldManager, explain);
-      return leftovers.remove;
+      return [...leftovers.remove, ...(await fetchLiveObjects(session, listFormerProjects(project, objects, live)))];
     },
     async finish() {
       await retireLeftovers(session.request, project, leftovers);
@@ -139,6 +139,14 @@ export async function nameServices(
   if (names === undefined) return { named: plain, names, live };
   const named = source.convert({ names });
   return { named, names, live: await readLiveObjects(session, named) };
+}
+
+/** Names the Projects all of whose workloads this one has taken over, as after a renaming. */
+function listFormerProjects(project: PlainObject, objects: readonly PlainObject[], live: readonly PlainObject[]) {
+  const services = new Set(parseWorkloads(objects).map(({ service }) => service));
+  return Array.from(Map.groupBy(parseWorkloads(live), (workload) => workload.project ?? project.metadata.name))
+    .filter(([name, own]) => name !== project.metadata.name && own.every(({ service }) => services.has(service)))
+    .map(([name]): PlainObject => ({ ...project, metadata: { name, namespace: project.metadata.namespace } }));
 }
 
 /** Starts the stopped workloads among `objects`. A Deployment without replicas gets them from the apply itself. */

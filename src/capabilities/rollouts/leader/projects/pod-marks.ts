@@ -67,9 +67,10 @@ export function planPodMarks(marks: CopyMarks, pod: Pod, endsTurn: boolean, now:
     [boardCopy.key]: boardCopy.text({ services: marks.services.map(({ name }) => name), joined }),
   };
   const changed = Object.entries(wanted).filter(([key, text]) => pod.metadata.annotations?.[key] !== text);
-  if (!joins && changed.length === 0) return undefined;
+  // A renamed project takes its pods along.
+  if (!joins && changed.length === 0 && pod.metadata.labels?.[podProjectLabel] === marks.project) return undefined;
   return {
-    labels: { [projectVersionLabel]: marks.version },
+    labels: { [podProjectLabel]: marks.project, [projectVersionLabel]: marks.version },
     annotations: Object.fromEntries(changed.map(([key, text]) => [key, text ?? null])),
   };
 }
