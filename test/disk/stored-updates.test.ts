@@ -4,10 +4,12 @@ import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { assert, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { deploymentResource } from "#api/kinds/apps/deployment.ts";
+import { nodeResource } from "#api/kinds/node.ts";
 import { secretResource } from "#api/kinds/secret.ts";
 import { projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
 import { KeptRecords } from "#capabilities/volumes/board/kept/kept-records.ts";
 import { migrateState } from "#migrations/migrate-state.ts";
+import { declaredFeatures } from "#previous-release/contract/declared-features.ts";
 import { type AgentBench, agentBench } from "#test/support/agent/agent-bench.ts";
 import { testDirectories } from "#test/support/capabilities/volumes/board/test-directories.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
@@ -109,6 +111,8 @@ it("a Compose project returns to its previous file, and keeps the value from its
       return spec.template.spec.containers[0]?.env?.find(({ name }) => name === "EDITION")?.value;
     }
     expect(await readEdition()).toBe("second");
+    for (const { metadata } of (await client.list(nodeResource)).items)
+      await client.mergePatchStatus(nodeResource, metadata, { status: { declaredFeatures } });
     await migrateState(state, new AbortController().signal);
     const readFile = async (name = "") =>
       atob((await client.get(secretResource, { namespace, name })).data?.["compose.yaml"] ?? "");
