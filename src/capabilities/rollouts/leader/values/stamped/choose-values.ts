@@ -4,7 +4,7 @@ import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import { addedVariables } from "#api/rules/added-variables.ts";
 import { canonicalTemplateText } from "#api/rules/deployment/template-text.ts";
 import { contentVersion } from "#lib/content-version.ts";
-import { undoneAnnotation } from "../../../contract/annotations.ts";
+import { contentAnnotation, undoneAnnotation } from "../../../contract/annotations.ts";
 import type { RolloutStatus } from "../../../contract/rollout-state.ts";
 import type { Family } from "../../../contract/values/family.ts";
 import {
@@ -103,9 +103,13 @@ export function chooseValues(given: ValuesCase): ValuesChoice {
     const findUndone = (use: Use) =>
       undoneGroups === "" ? { ...findWanted(use), base: findCurrent(use).base } : findCurrent(use);
     const keys = describeChangedKeys(uses, findStamped, findUndone);
-    return keys === ""
-      ? stay
-      : { ...stay, difference: `the pods run earlier values (${keys}), because an update was undone: ${retry}` };
+    if (keys === "") return stay;
+    // A Compose service's commands and files are values too, so their keys would point away from the cause.
+    const isOfApply = undoneGroups === "" && template.metadata.annotations?.[contentAnnotation] !== undefined;
+    const difference = isOfApply
+      ? "the pods run an earlier revision than the one that was last applied: apply the project again when it is corrected"
+      : `the pods run earlier values (${keys}), because an update was undone: ${retry}`;
+    return { ...stay, difference };
   }
   const fault = isNewTemplate(given) || given.isUndoToStolen ? undefined : given.findFault();
   if (fault === undefined) return takeValues(given, record, findWanted);
