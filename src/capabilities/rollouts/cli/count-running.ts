@@ -59,7 +59,9 @@ export function withRevisions(
   progress: PodProgress,
 ): ShownStep[] {
   const numbers = mapRevisionsOfBoards(surroundings, progress);
-  return steps.map((step) => ({ ...step, revision: `${numbers.get(step.node) ?? "-"}` }));
+  return steps
+    .toSorted((one, other) => compareBoardNames(one.node, other.node))
+    .map((step) => ({ ...step, revision: `${numbers.get(step.node) ?? "-"}` }));
 }
 
 function mapRevisionsOfBoards({ revisions = [] }: Surroundings, { pods }: PodProgress): ReadonlyMap<string, number> {
