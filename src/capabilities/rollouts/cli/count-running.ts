@@ -13,13 +13,13 @@ import { countVersions, findPodVersion } from "#protocol/telemetry/running-versi
 import type { NodeStep } from "../contract/board-steps.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
 import { findRevisionOfVersion } from "../contract/pins/choose-revisions.ts";
-import type { PodProgress, Surroundings } from "./rollout-objects.ts";
+import type { PodProgress, RolloutContext } from "./rollout-objects.ts";
 import type { ShownStep } from "./rollout-report.ts";
 
 /** Returns a text such as `kiosk:2 on 40, kiosk:3 on 8`; undefined if all boards run the current version. */
 export function describeRunningVersions(
   workload: PlainObject,
-  { revisions }: Surroundings,
+  { revisions }: RolloutContext,
   { pods, offline }: Pick<PodProgress, "pods" | "offline">,
   nowMs: number,
 ): string | undefined {
@@ -42,8 +42,8 @@ function findCurrentHash(current: WorkloadRevision | undefined, pods: readonly P
 }
 
 /** Returns a text such as `revision 2 on 40 (offline: b7), revision 3 on 8`. `pods` are a Project's copies. */
-export function describeRunningRevisions(surroundings: Surroundings, progress: PodProgress): string | undefined {
-  const numbers = mapRevisionsOfBoards(surroundings, progress);
+export function describeRunningRevisions(context: RolloutContext, progress: PodProgress): string | undefined {
+  const numbers = mapRevisionsOfBoards(context, progress);
   const groups = Map.groupBy(numbers.keys(), (board) => numbers.get(board) ?? 0);
   const describe = ([number, boards]: [number, string[]]) => {
     const offline = boards.filter((board) => progress.offline.includes(board)).sort(compareBoardNames);
@@ -53,18 +53,14 @@ export function describeRunningRevisions(surroundings: Surroundings, progress: P
   return sorted.map(describe).join(", ") || undefined;
 }
 
-export function withRevisions(
-  steps: readonly NodeStep[],
-  surroundings: Surroundings,
-  progress: PodProgress,
-): ShownStep[] {
-  const numbers = mapRevisionsOfBoards(surroundings, progress);
+export function withRevisions(steps: readonly NodeStep[], context: RolloutContext, progress: PodProgress): ShownStep[] {
+  const numbers = mapRevisionsOfBoards(context, progress);
   return steps
     .toSorted((one, other) => compareBoardNames(one.node, other.node))
     .map((step) => ({ ...step, revision: `${numbers.get(step.node) ?? "-"}` }));
 }
 
-function mapRevisionsOfBoards({ revisions = [] }: Surroundings, { pods }: PodProgress): ReadonlyMap<string, number> {
+function mapRevisionsOfBoards({ revisions = [] }: RolloutContext, { pods }: PodProgress): ReadonlyMap<string, number> {
   return new Map(
     pods.flatMap((copy) => {
       const number = findRevisionOfVersion(revisions, versionOfPod(copy))?.revision;

@@ -14,7 +14,7 @@ import { formatBusyPods } from "./busy-pods.ts";
 import { describeRunningRevisions, describeRunningVersions, withRevisions } from "./count-running.ts";
 import { isProjectTarget, type NamedRollout } from "./named-rollouts.ts";
 import { describeBoardsPassedBy, findEnding } from "./remaining-boards.ts";
-import { createSurroundingsReader, readPodProgress, type UnreadyPod, withPinAges } from "./rollout-objects.ts";
+import { createContextReader, readPodProgress, type UnreadyPod, withPinAges } from "./rollout-objects.ts";
 import { describeRolloutProgress, isGenerationObserved } from "./rollout-progress.ts";
 import {
   describeTroubledPods,
@@ -63,7 +63,7 @@ export function createProgressPrinter(
 ): ProgressPrinter {
   const { out } = session.io;
   const isOfProject = isProjectTarget(target);
-  const readSurroundings = createSurroundingsReader(session);
+  const readContext = createContextReader(session);
   const shownPods = new Set<string>();
   let shownSteps: readonly ShownStep[] | undefined;
   let shownVersions: string | undefined;
@@ -75,15 +75,15 @@ export function createProgressPrinter(
   return async (workload) => {
     const { metadata } = workload;
     const status = await readRolloutStatus(session.request, workload);
-    const surroundings = await readSurroundings(workload);
-    const pods = await readPodProgress(session, workload, status, surroundings);
-    const aged = withPinAges(workload, surroundings, pods.steps, startMs);
-    const steps = isOfProject ? withRevisions(aged, surroundings, pods) : aged;
+    const context = await readContext(workload);
+    const pods = await readPodProgress(session, workload, status, context);
+    const aged = withPinAges(workload, context, pods.steps, startMs);
+    const steps = isOfProject ? withRevisions(aged, context, pods) : aged;
     out(formatBoardSteps(steps, shownSteps));
     shownSteps = steps;
     const versions = isOfProject
-      ? describeRunningRevisions(surroundings, pods)
-      : describeRunningVersions(workload, surroundings, pods, startMs);
+      ? describeRunningRevisions(context, pods)
+      : describeRunningVersions(workload, context, pods, startMs);
     if (versions !== undefined && versions !== shownVersions) out(`Boards run ${toOneLine(versions)}\n`);
     shownVersions = versions;
     const podLines = [...formatUnreadyPods(pods), ...formatBusyPods(target, workload, pods)];
@@ -111,9 +111,7 @@ export function createProgressPrinter(
     // The pods of a version that is being restored must not count as a successful rollout.
     if (known?.undoing !== undefined) return undecided;
     const mayEnd = isGenerationObserved(workload) && !progress.done;
-    const isFirst = isOfProject
-      ? surroundings.revisions?.length === 1
-      : !hasEarlierRevision(target.kind.plural, metadata);
+    const isFirst = isOfProject ? context.revisions?.length === 1 : !hasEarlierRevision(target.kind.plural, metadata);
     const ending = mayEnd ? findEnding(pods, isFirst) : undefined;
     endingLooks = ending === undefined ? 0 : endingLooks + 1;
     const isSettled = ending !== undefined && (watch ? endingLooks >= ending.looks : !ending.isFailure);

@@ -54,7 +54,7 @@ export interface PodProgress {
 const withoutBoards = { offline: [], steps: [], leftBehind: [], restIsDone: false };
 
 /** The objects that rarely change. Each list is undefined if the user may not read it. */
-export interface Surroundings {
+export interface RolloutContext {
   /** The current one is last. */
   readonly revisions: readonly WorkloadRevision[] | undefined;
   /** Also undefined for a workload that has no pod on each board. */
@@ -64,9 +64,9 @@ export interface Surroundings {
 /** A board that goes away changes the workload's status. The lists are read again then, and at every so many looks. */
 const looksMax = 8;
 
-export function createSurroundingsReader(session: ObjectSession): (workload: PlainObject) => Promise<Surroundings> {
+export function createContextReader(session: ObjectSession): (workload: PlainObject) => Promise<RolloutContext> {
   let looks = 0;
-  let known: (Surroundings & { readonly version: string }) | undefined;
+  let known: (RolloutContext & { readonly version: string }) | undefined;
   const unlessForbidden = ignoreStatus(httpStatus.forbidden);
   return async (workload) => {
     const version = `${workload.metadata.resourceVersion} ${Math.floor(looks / looksMax)}`;
@@ -93,7 +93,7 @@ export async function readPodProgress(
   session: ObjectSession,
   workload: PlainObject,
   status: RolloutStatus | undefined,
-  { nodes }: Surroundings,
+  { nodes }: RolloutContext,
 ): Promise<PodProgress> {
   const pods = await readSelectedPods(session.request, workload);
   if (pods === undefined) return { ...withoutBoards, pods: [], unready: [], busy: [] };
@@ -147,7 +147,7 @@ function isRestDone(steps: readonly NodeStep[]): boolean {
 /** Adds the revision and the age of each pin. A pin without a step, as of a board that was removed, gets one. */
 export function withPinAges(
   workload: PlainObject,
-  { revisions }: Surroundings,
+  { revisions }: RolloutContext,
   steps: readonly NodeStep[],
   nowMs: number,
 ): readonly NodeStep[] {
