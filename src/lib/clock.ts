@@ -7,6 +7,8 @@ export interface Clock {
   now(): FleetDate;
   /** Only a clock that corrects the kernel's date has this method. Use the function `kernelNow`. */
   kernelNow?(): KernelDate;
+  /** The last steps of the kernel's clock that this process has noticed, oldest first. */
+  kernelSteps?(): readonly KernelStep[];
   /** Milliseconds since an arbitrary start, never decreasing; for durations and deadlines. */
   monotonicMs(): number;
   /** Runs `action` once, after at least `delayMs` of monotonic time. Returns a function that cancels it. */
@@ -17,6 +19,12 @@ export interface Clock {
    * because work takes no time there.
    */
   pauseIfBusy?(): Promise<void> | undefined;
+}
+
+/** A step of the kernel's clock, from the date `fromMs`. Its length is negative if it went back. */
+export interface KernelStep {
+  readonly fromMs: number;
+  readonly lengthMs: number;
 }
 
 /** The kernel's date. Files, the engine and WireGuard have their dates from this clock. */

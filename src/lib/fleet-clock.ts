@@ -1,4 +1,4 @@
-import type { Clock } from "./clock.ts";
+import type { Clock, KernelStep } from "./clock.ts";
 import { epochMs, type FleetDate, fleetDate, type KernelDate, kernelDate } from "./dates.ts";
 
 /** The earliest plausible date: a clock that shows less was never set. */
@@ -11,6 +11,7 @@ const settleMs = 10 * 60_000;
 const transitMsMax = 60_000;
 /** A smaller change is not taken for a step. Slewing moves monotonic time as well, so it does not show at all. */
 const stepMsMin = 500;
+const stepsMax = 16;
 
 /** The reason to believe the kernel's date. */
 export type MachineSource = "timeServer" | "battery" | "hand";
@@ -29,6 +30,7 @@ export class FleetClock implements Clock {
   #knownOffsetMs: number;
   /** The kernel's date minus the monotonic time, at the last call of `noticeStep`. */
   #kernelOffsetMs: number;
+  #steps: readonly KernelStep[] = [];
 
   /** `floorMs` is the last date that was known before this start. */
   constructor(machine: Clock, floorMs: number) {
@@ -46,6 +48,10 @@ export class FleetClock implements Clock {
 
   kernelNow(): KernelDate {
     return kernelDate(this.#shownMs);
+  }
+
+  kernelSteps(): readonly KernelStep[] {
+    return this.#steps;
   }
 
   monotonicMs(): number {
@@ -94,7 +100,9 @@ export class FleetClock implements Clock {
     if (this.monotonicMs() - beforeMs > stepMsMin / 2) return false;
     const stepMs = offsetMs - this.#kernelOffsetMs;
     this.#kernelOffsetMs = offsetMs;
-    return Math.abs(stepMs) >= stepMsMin;
+    if (Math.abs(stepMs) < stepMsMin) return false;
+    this.#steps = [...this.#steps.slice(1 - stepsMax), { fromMs: beforeMs + offsetMs - stepMs, lengthMs: stepMs }];
+    return true;
   }
 
   /** Follows the kernel's date from now on. A time server or a person may set it back beyond the floor; a battery may not. */

@@ -24,6 +24,8 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
     sinceMs: z.number().optional(),
     /** The greatest age of the lines to send. The board judges it, because lines have the date of the board's kernel. */
     sinceSeconds: z.number().optional(),
+    /** In place of `sinceMs`: the timestamp of the first line. A log without such a line is sent from its start. */
+    fromLine: z.string().optional(),
     limitBytes: z.int().positive().optional(),
   }),
   /** Lists the container runs whose logs the board has, as JSON on channel 1; see `log-runs.ts`. */
@@ -38,7 +40,7 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
     namespaceCreatedMs: z.number().optional(),
     timestamps: z.boolean(),
     tailLines: z.int().nonnegative().optional(),
-    sinceMs: z.number().optional(),
+    ...runFilterSchema.pick({ sinceMs: true, sinceAgeMs: true, untilAgeMs: true }).shape,
   }),
   z.object({
     type: z.literal("exec"),

@@ -27,6 +27,9 @@ export const runFilterSchema = z.object({
   /** The start of the time range, in milliseconds since 1970 by the clock of the container's board. */
   sinceMs: z.coerce.number().optional(),
   untilMs: z.coerce.number().optional(),
+  /** In their place: the range as ages, which a board can judge with a wrong clock too. */
+  sinceAgeMs: z.coerce.number().optional(),
+  untilAgeMs: z.coerce.number().optional(),
 });
 export type RunFilter = z.infer<typeof runFilterSchema>;
 
@@ -36,7 +39,7 @@ export const promptAnswerMs = 1_000;
 /** `answerMs` shortens the wait for each board. */
 export const runQuerySchema = runFilterSchema.extend({ answerMs: z.coerce.number().int().positive().optional() });
 
-const boardRunSchema = z.object({
+export const boardRunSchema = z.object({
   /** A prefix of the container's id. */
   run: z.string(),
   pod: z.string(),
@@ -47,6 +50,10 @@ const boardRunSchema = z.object({
   exitCode: z.int().optional(),
   /** The pod's creation time, by a voter's clock. Absent if the container's labels lack it. */
   podCreatedMs: z.number().optional(),
+  /** The hash of the pod's template, if its workload has revisions. */
+  version: z.string().optional(),
+  /** The time since the start. A board that reports it judges the ages of a filter. */
+  ageMs: z.number().optional(),
 });
 export type BoardRun = z.infer<typeof boardRunSchema>;
 
@@ -62,8 +69,8 @@ export function isRunOfNamespace({ podCreatedMs, startMs }: BoardRun, namespaceC
 export const boardRunsSchema = z.array(boardRunSchema);
 
 export const logRunsSchema = z.object({
-  /** The runs of all boards, oldest first. */
-  runs: z.array(boardRunSchema.extend({ node: z.string() })),
+  /** The runs of all boards, oldest first. `shiftMs` was added to the dates of a wrong clock; the run's lines lack it. */
+  runs: z.array(boardRunSchema.extend({ node: z.string(), shiftMs: z.number().optional() })),
   /** Boards that have not answered. */
   missing: z.array(z.string()),
   /** Those of `missing` that may still answer, with more time than `answerMs`. */

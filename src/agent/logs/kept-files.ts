@@ -1,7 +1,7 @@
 /**
  * The logs of removed containers: hard links to the engine's files, so that no line is written twice. The path holds
  * all metadata: `<namespace>/<resource>/<workload>/<pod>/<container>_<run>_<start>_<end>_<exit code>_<part>.log`.
- * If the pod's creation is known, that path is a directory with the file `<pod's creation>.log`.
+ * If the pod's creation is known, that path is a directory with the file `<pod's creation>[_<version>].log`.
  */
 import { link, readdir, stat } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
@@ -38,7 +38,8 @@ export function keptPath(root: string, logged: LoggedContainer, part: 0 | 1, now
   const { namespace, owner, pod, container, run, startMs, endMs = kernelMs(now), exitCode = "" } = logged;
   const name = [container, run, Math.round(startMs), Math.round(endMs), exitCode, part].join("_");
   const path = join(root, namespace, owner.resource, owner.name, pod, `${name}.log`);
-  return logged.podCreatedMs === undefined ? path : join(path, `${logged.podCreatedMs}.log`);
+  const version = logged.version === undefined ? "" : `_${logged.version}`;
+  return logged.podCreatedMs === undefined ? path : join(path, `${logged.podCreatedMs}${version}.log`);
 }
 
 /** Hard-links a log file, and returns the disk space that it uses. Skips an empty or missing file. */
@@ -80,7 +81,7 @@ function parsePath(root: string, path: string): KeptFile | undefined {
   const [namespace = "", resource = "", name = "", pod = "", file = "", inner = ""] = relative(root, path).split("/");
   const [, container, run = "", start, end, code] = /^([^_]+)_(\w{12})_(\d+)_(\d+)_(-?\d*)_[01]\.log$/.exec(file) ?? [];
   if (container === undefined) return undefined;
-  const [, created] = /^(\d+)\.log$/.exec(inner) ?? [];
+  const [, created, version] = /^(\d+)(?:_(.+))?\.log$/.exec(inner) ?? [];
   return {
     path,
     namespace,
@@ -91,6 +92,7 @@ function parsePath(root: string, path: string): KeptFile | undefined {
     startMs: Number(start),
     endMs: Number(end),
     ...(created !== undefined && { podCreatedMs: Number(created) }),
+    ...(version !== undefined && { version }),
     ...(code !== "" && { exitCode: Number(code) }),
   };
 }

@@ -42,6 +42,7 @@ export function readLogMetadata(container: RuntimeContainer): LoggedContainer | 
     logFile,
     startMs: kernelMs(startedAtMs),
     podCreatedMs: parseTime(labels[label.created] ?? ""),
+    version: fileName.exec(labels[label.version] ?? "")?.[0],
     owner: { resource, name: owner },
     ...(state === "exited" && { endMs: kernelMs(finishedAtMs ?? startedAtMs), exitCode }),
   };

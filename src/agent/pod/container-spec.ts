@@ -1,5 +1,7 @@
 /** Converts a pod's containers into container specs for the engine. Pure. */
 
+import { templateHashLabel } from "#api/rules/deployment/names.ts";
+import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
 import type { Container } from "#api/kinds/container.ts";
 import { runtimeHandlerAnnotation } from "#api/kinds/node/runtime-class.ts";
 import type { Pod } from "#api/kinds/pod.ts";
@@ -183,12 +185,14 @@ export function containerSpec(pod: Pod, start: ContainerStart, context: Containe
 function podLabels(pod: Pod, role: ContainerRole): Record<string, string> {
   const workload = workloadOf(pod);
   const created = pod.metadata.creationTimestamp;
+  const version = pod.metadata.labels?.[templateHashLabel] ?? pod.metadata.labels?.[hashLabel];
   return {
     [label.uid]: pod.metadata.uid ?? "",
     [label.namespace]: pod.metadata.namespace ?? "",
     [label.pod]: pod.metadata.name,
     ...(created !== undefined && { [label.created]: created }),
     ...(workload !== undefined && { [label.workload]: workload }),
+    ...(version !== undefined && { [label.version]: version }),
     [label.role]: role,
     [label.graceSeconds]: `${pod.spec.terminationGracePeriodSeconds}`,
   };

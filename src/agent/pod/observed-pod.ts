@@ -13,6 +13,8 @@ export const label = {
   created: "bramble.io/pod-created",
   /** The pod's workload, such as `deployments/web`; absent if it has none. */
   workload: "bramble.io/workload",
+  /** The hash of the pod's template; absent if its workload has no revisions. */
+  version: "bramble.io/pod-version",
   role: "bramble.io/role",
   container: "bramble.io/container",
   image: "bramble.io/image",

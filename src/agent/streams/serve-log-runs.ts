@@ -1,8 +1,10 @@
 /** Serves the logs of all container runs on a board, including those of removed containers. */
+import { type LogClock, measureRunAges, readLogClock } from "../logs/log-ages.ts";
+import { readLogPart } from "../logs/read-log-part.ts";
 import { messageOf } from "#lib/errors.ts";
 import type { StreamRequest } from "#protocol/board-stream.ts";
 import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
-import { type BoardRun, isOfWorkload, isRunOfNamespace, runsMax } from "#protocol/log-runs.ts";
+import { type BoardRun, boardRunSchema, type RunFilter, isOfWorkload, isRunOfNamespace, runsMax } from "#protocol/log-runs.ts";
 import { isEngineAway } from "../engine/engine-away.ts";
 import { listKeptFiles } from "../logs/kept-files.ts";
 import { readLogFiles } from "../logs/log-file.ts";
@@ -14,28 +16,25 @@ import { StreamRefusal } from "./stream-refusal.ts";
 type Request<Type> = Extract<StreamRequest, { readonly type: Type }>;
 
 export async function listRuns(context: StreamContext, { namespace, filter }: Request<"logRuns">): Promise<BoardRun[]> {
-  const { pod, sinceMs = Number.NEGATIVE_INFINITY, untilMs = Number.POSITIVE_INFINITY } = filter;
   const present = await listRunsInEngine(context, `${label.namespace}=${namespace}`, namespace);
   const kept = await listKeptRuns(context, namespace);
+  const clock = readLogClock(context.clock);
   const wanted = [...kept, ...present].filter(
-    (run) =>
-      (pod === undefined || run.pod === pod) &&
-      isOfWorkload(filter, run.owner) &&
-      run.startMs <= untilMs &&
-      (run.endMs ?? sinceMs) >= sinceMs,
+    (run) => run.pod === (filter.pod ?? run.pod) && isOfWorkload(filter, run.owner) && isInRange(run, filter, clock),
   );
   return Array.from(new Map(wanted.map((each) => [each.run, each])).values())
     .sort((one, other) => one.startMs - other.startMs)
     .slice(-runsMax - 1)
-    .map(({ run, pod, container, startMs, endMs, exitCode, podCreatedMs }) => ({
-      run,
-      pod,
-      container,
-      startMs,
-      endMs,
-      exitCode,
-      podCreatedMs,
-    }));
+    .map((run) => boardRunSchema.parse({ ...run, ageMs: measureRunAges(run, clock).startMs }));
+}
+
+function isInRange(run: BoardRun, { sinceMs, untilMs, sinceAgeMs, untilAgeMs }: RunFilter, clock: LogClock): boolean {
+  const ages = measureRunAges(run, clock);
+  const endsLateEnough =
+    sinceAgeMs === undefined ? (run.endMs ?? Number.POSITIVE_INFINITY) >= (sinceMs ?? 0) : ages.endMs <= sinceAgeMs;
+  const beginsEarlyEnough =
+    untilAgeMs === undefined ? run.startMs <= (untilMs ?? run.startMs) : ages.startMsMax >= untilAgeMs;
+  return endsLateEnough && beginsEarlyEnough;
 }
 
 export async function serveRun(
@@ -58,17 +57,18 @@ export async function serveRun(
 /** Reads a run's log from the engine, or else from the kept files: a container being removed has no log in the engine. */
 async function* readRunLog(
   context: StreamContext,
-  { namespace, namespaceCreatedMs, pod, run, timestamps, tailLines, sinceMs }: Request<"logRun">,
+  { namespace, namespaceCreatedMs, pod, run, timestamps, tailLines, sinceMs, sinceAgeMs, untilAgeMs }: Request<"logRun">,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const isMeant = (each: BoardRun) =>
     each.run === run && each.pod === pod && isRunOfNamespace(each, namespaceCreatedMs);
-  const options = { follow: false, timestamps, tailLines, sinceMs };
+  const part = { follow: false, timestamps, tailLines, sinceMs, sinceAgeMs, untilAgeMs };
   const container = (await listRunsInEngine(context, `${label.pod}=${pod}`, namespace)).find(isMeant);
   let hasLines = false;
   let refusal = "";
   try {
-    for await (const bytes of container === undefined ? [] : context.runtime.logs(container.id, options, signal)) {
+    const lines = container && readLogPart((options) => context.runtime.logs(container.id, options, signal), part, context.clock);
+    for await (const bytes of lines ?? []) {
       hasLines = true;
       yield bytes;
     }
@@ -83,7 +83,7 @@ async function* readRunLog(
     const message = `board ${context.node} ${lack} this log of pod ${namespace}/${pod}${refusal}`;
     throw new StreamRefusal("NotFound", message);
   }
-  yield* readLogFiles(paths, options);
+  yield* readLogPart((options) => readLogFiles(paths, options), part, context.clock);
 }
 
 async function listRunsInEngine({ runtime }: StreamContext, selector: string, namespace: string) {

@@ -1,5 +1,6 @@
 /** Serves a container's log: the existing lines and, with `follow`, new ones until the container ends. */
 
+import { readLogPart } from "../logs/read-log-part.ts";
 import { kernelNow } from "#lib/clock.ts";
 import { kernelMs } from "#lib/dates.ts";
 import type { StreamRequest } from "#protocol/board-stream.ts";
@@ -21,14 +22,13 @@ export async function serveLog(
     request.container,
     request.previous,
   );
-  const { follow, timestamps, tailLines, sinceSeconds, limitBytes = Number.POSITIVE_INFINITY } = request;
-  const sinceMs =
-    sinceSeconds === undefined ? request.sinceMs : kernelMs(kernelNow(context.clock)) - sinceSeconds * 1000;
+  const { follow, timestamps, tailLines, sinceMs, sinceSeconds, fromLine, limitBytes = Number.POSITIVE_INFINITY } = request;
+  const part = { follow, timestamps, tailLines, sinceMs, fromLine, sinceAgeMs: sinceSeconds && sinceSeconds * 1_000 };
   // Stops reading at the limit, and not only when the client disconnects.
   const enough = new AbortController();
   const stop = () => enough.abort(signal.reason);
   signal.addEventListener("abort", stop, { once: true });
-  const lines = context.runtime.logs(container.id, { follow, timestamps, tailLines, sinceMs }, enough.signal);
+  const lines = readLogPart((options) => context.runtime.logs(container.id, options, enough.signal), part, context.clock);
   stream.accept();
   let left = limitBytes;
   try {

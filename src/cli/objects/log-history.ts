@@ -24,11 +24,15 @@ export interface HistoryFlags extends LogsFlags {
 }
 
 interface Line {
-  /** The line's timestamp, in RFC 3339 and UTC with nanoseconds, so that it sorts as text. */
+  /** The line's timestamp, in RFC 3339 and UTC with nanoseconds. */
   readonly time: string;
+  /** That time by the voter's clock. It sorts as text. */
+  readonly order: string;
   readonly text: string;
   readonly run: LogRun;
 }
+
+type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** The most logs to read at once, since a voter has 128 streams for all clients. Further logs wait their turn. */
 const openMax = 32;
@@ -61,13 +65,13 @@ export async function findLogHistory(
 }
 
 /** Lists the runs on the chosen boards, oldest first, and the boards that needed more than `answerMs`. Warns of gaps. */
-async function listRuns(session: ObjectSession, words: readonly string[], flags: HistoryFlags, answerMs?: number) {
+export async function listRuns(session: ObjectSession, words: readonly string[], flags: HistoryFlags, answerMs?: number) {
   const { io, namespace = "" } = session;
   const answers = await Promise.all(
     words.map(async (word) => {
       const { kind, name } = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
       const subject: RunFilter = kind.plural === "pods" ? { pod: name } : { resource: kind.plural, name };
-      const query = toQuery({ ...subject, ...timeRange(session, flags), answerMs });
+      const query = toQuery({ ...subject, ...fixTimeRange(session, flags)(), answerMs });
       return logRunsSchema.parse(await session.request({ method: "GET", path: logRunsPath(namespace), query }));
     }),
   );
@@ -92,7 +96,7 @@ export async function findStoredLogs(
 ): Promise<readonly LogRun[]> {
   const { runs: wanted } = await listRuns(session, [word], flags);
   // Take each container's last run in the latest pod, or with `--previous` the one before.
-  const last = wanted.at(-1);
+  const last = wanted.toSorted((one, other) => (one.podCreatedMs ?? one.startMs) - (other.podCreatedMs ?? other.startMs)).at(-1);
   const ofLastPod = Map.groupBy(
     wanted.filter(({ pod }) => pod === last?.pod),
     ({ container }) => container,
@@ -125,7 +129,8 @@ async function printRuns(
   flags: HistoryFlags,
   formatPrefix?: (run: LogRun) => string,
 ): Promise<number> {
-  const { untilMs } = timeRange(session, flags);
+  const range = fixTimeRange(session, flags);
+  const { untilMs } = range();
   const until = untilMs === undefined ? "~" : new Date(untilMs).toISOString();
   const column = new BoardColumn(flags.onBoards !== undefined).add(runs.map(({ node }) => node));
   const search = flags.search?.toLowerCase();
@@ -143,8 +148,9 @@ async function printRuns(
     [out, left] = ["", left - bytes.length];
   };
   try {
-    for await (const { time, text, run } of mergeByTime(runs, (each) => readRunLines(session, each, flags))) {
-      const isWanted = time <= until && (search === undefined || text.toLowerCase().includes(search));
+    for await (const { time, text, run } of mergeByTime(runs, (each) => readRunLines(session, each, { tailLines: flags.tail, ...range() }))) {
+      const isInRange = run.ageMs !== undefined || time <= until;
+      const isWanted = isInRange && (search === undefined || text.toLowerCase().includes(search));
       if (isWanted) out += `${prefix(run)}${flags.timestamps ? `${time} ` : ""}${text}\n`;
       if (out.length >= chunkLength) flush();
       if (left <= 0) break;
@@ -175,12 +181,12 @@ async function* mergeByTime(
       const first =
         open.size === 0
           ? undefined
-          : open.entries().reduce((one, other) => (other[1].time < one[1].time ? other : one));
+          : open.entries().reduce((one, other) => (other[1].order < one[1].order ? other : one));
       const [next] = waiting;
       if (
         next !== undefined &&
         open.size < openMax &&
-        (first === undefined || next.startMs - lateStartMs <= Date.parse(first[1].time))
+        (first === undefined || next.startMs - lateStartMs <= Date.parse(first[1].order))
       ) {
         waiting.shift();
         await advance(read(next));
@@ -194,22 +200,15 @@ async function* mergeByTime(
   }
 }
 
-async function* readRunLines(session: ObjectSession, run: LogRun, flags: HistoryFlags): AsyncGenerator<Line> {
+async function* readRunLines(session: ObjectSession, run: LogRun, part: Query): AsyncGenerator<Line> {
   const { fleet, io, namespace = "" } = session;
-  const query = {
-    node: run.node,
-    pod: run.pod,
-    run: run.run,
-    timestamps: true,
-    tailLines: flags.tail,
-    sinceMs: timeRange(session, flags).sinceMs,
-  };
+  const query = { node: run.node, pod: run.pod, run: run.run, timestamps: true, ...part };
   const decoder = new TextDecoder();
-  const lineOf = (line: string): Line => ({
-    run,
-    time: line.slice(0, line.indexOf(" ")),
-    text: line.slice(line.indexOf(" ") + 1),
-  });
+  const lineOf = (line: string): Line => {
+    const time = line.slice(0, line.indexOf(" "));
+    const order = run.shiftMs === undefined ? time : (new Date(Date.parse(time) + run.shiftMs).toJSON() ?? time);
+    return { run, time, order, text: line.slice(time.length + 1) };
+  };
   let rest = "";
   try {
     for await (const chunk of fleet.text(logRunsPath(namespace), toQuery(query), io.signal)) {
@@ -226,11 +225,14 @@ async function* readRunLines(session: ObjectSession, run: LogRun, flags: History
   if (rest !== "") yield lineOf(rest);
 }
 
-function timeRange({ io }: ObjectSession, { sinceMs, until }: HistoryFlags): Pick<RunFilter, "sinceMs" | "untilMs"> {
-  return { sinceMs: sinceMs && io.nowMs() - sinceMs, untilMs: until && io.nowMs() - until };
+/** Returns a function that tells the range for each request. Its dates stay, so their ages grow. */
+function fixTimeRange({ io }: ObjectSession, { sinceMs: since, until }: HistoryFlags) {
+  const sinceMs = since && io.nowMs() - since;
+  const untilMs = until && io.nowMs() - until;
+  return () => ({ sinceMs, untilMs, sinceAgeMs: sinceMs && io.nowMs() - sinceMs, untilAgeMs: untilMs && io.nowMs() - untilMs });
 }
 
-function toQuery(values: Readonly<Record<string, string | number | boolean | undefined>>): Record<string, string> {
+function toQuery(values: Query): Record<string, string> {
   return Object.fromEntries(
     Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : [[key, String(value)]])),
   );

@@ -76,7 +76,7 @@ function printLines(io: CliContext, lines: readonly (LogLine & { readonly prefix
 }
 
 async function* readLog({ fleet }: ObjectSession, source: LogSource, read: LogRead, signal: AbortSignal) {
-  const { follow, previous, tailLines, sinceMs, sinceSeconds } = read;
+  const { follow, previous, tailLines, sinceMs, sinceSeconds, fromLine } = read;
   const path = `/api/v1/namespaces/${encodeURIComponent(source.namespace)}/pods/${encodeURIComponent(source.pod)}/log`;
   const query = {
     container: source.container,
@@ -86,6 +86,7 @@ async function* readLog({ fleet }: ObjectSession, source: LogSource, read: LogRe
     ...(previous && { previous: "true" }),
     ...(tailLines !== undefined && { tailLines: String(tailLines) }),
     ...(sinceMs !== undefined && { sinceTime: new Date(sinceMs).toISOString() }),
+    ...(fromLine !== undefined && { fromLine }),
     ...(sinceSeconds !== undefined && { sinceSeconds: String(sinceSeconds) }),
   };
   // A signal of its own, because there are more requests than one signal should have listeners.

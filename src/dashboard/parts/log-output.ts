@@ -6,6 +6,8 @@ export interface ShownLine {
   /** In merged logs: the board and container, which are shown and searched too, and the time. */
   readonly origin?: string;
   readonly timeMs?: number;
+  /** Lines sort by this. It is the newest time of their log so far, so a log keeps its order if its clock goes back. */
+  readonly orderMs?: number;
 }
 
 const keptMax = 25_000;
@@ -37,7 +39,7 @@ export class LogOutput {
     this.#fresh = this.#fresh.concat(lines);
     // A tab in the background draws no frames.
     if (this.#fresh.length > 2 * keptMax) this.#fresh = keepFairly(this.#fresh, keptMax);
-    this.#isUnsorted ||= areOld && (lines[0]?.timeMs ?? 0) < (this.#kept.at(-1)?.timeMs ?? Number.POSITIVE_INFINITY);
+    this.#isUnsorted ||= areOld && (lines[0]?.orderMs ?? 0) < (this.#kept.at(-1)?.orderMs ?? Number.POSITIVE_INFINITY);
     if (this.#frame === 0) this.#frame = requestAnimationFrame(() => this.#renderFresh());
   }
 
@@ -80,7 +82,7 @@ export class LogOutput {
     }
     if (this.#isUnsorted && isFollowed) {
       this.#isUnsorted = false;
-      this.#kept.sort((one, other) => (one.timeMs ?? 0) - (other.timeMs ?? 0));
+      this.#kept.sort((one, other) => (one.orderMs ?? 0) - (other.orderMs ?? 0));
       this.search(this.#wanted);
       return;
     }

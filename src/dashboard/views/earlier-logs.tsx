@@ -64,7 +64,7 @@ export function RunsInPeriod({ namespace, of }: EarlierLogsProps) {
 
 /** Shows the logs of the boards that answer at once, and then asks again for those of the slow ones. */
 function AskedRuns({ namespace, of, periodMs }: EarlierLogsProps & { readonly periodMs: number | undefined }) {
-  const query = { ...of, ...(periodMs && { sinceMs: String(Date.now() - periodMs) }) };
+  const query = { ...of, ...(periodMs && { sinceMs: String(Date.now() - periodMs), sinceAgeMs: String(periodMs) }) };
   const prompt = useAnswer((api) => readRuns(api, namespace, { ...query, answerMs: String(promptAnswerMs) }), "");
   const hasSlowBoards = prompt.value?.slow !== undefined;
   const late = useAnswer(

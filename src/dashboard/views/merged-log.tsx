@@ -50,6 +50,8 @@ export function MergedLog({ name, namespace, workloads, board, containers, names
       const messages = await readMergedLogs(api, namespace, query, stop.signal);
       const startMs = performance.now();
       const known = new Map<string, string>();
+      const toShownLine = createLineConverter(namesContainers);
+      let count = 0;
       // The last lines are sent again after a reconnect.
       written.clear();
       setTroubles(new Map());
@@ -57,10 +59,8 @@ export function MergedLog({ name, namespace, workloads, board, containers, names
       for await (const message of messages) {
         if (message.type === "lines") {
           const areOld = !follow || performance.now() - startMs < earlierLinesMs;
-          written.add(
-            message.lines.map((line) => toShownLine(line, namesContainers)),
-            { areOld },
-          );
+          written.add(message.lines.map(toShownLine), { areOld });
+          count += message.lines.length;
           continue;
         }
         if (message.message === undefined) known.delete(message.board);
@@ -68,7 +68,8 @@ export function MergedLog({ name, namespace, workloads, board, containers, names
         setTroubles(new Map(known));
       }
       if (follow) throw new Error("the voter has ended the log");
-      setWords(`Searched the last ${mergedTailLinesMax.toLocaleString("en")} lines of each container.`);
+      const matches = count === 0 ? "No match" : count === 1 ? "1 match" : `${count.toLocaleString("en")} matches`;
+      setWords(`${matches} in the last ${mergedTailLinesMax.toLocaleString("en")} lines of each container.`);
     };
     keepReading(read, setWords, stop.signal).catch((error: unknown) => setWords(errorMessage(error)));
     return () => {
@@ -77,6 +78,11 @@ export function MergedLog({ name, namespace, workloads, board, containers, names
     };
   }, [search, workloads, namesContainers]);
 
+  const filter = (text: string) => {
+    setWanted(text);
+    setSearch(undefined);
+    paper.current?.search(text.trim());
+  };
   const isFiltered = wanted.trim() !== "" && search === undefined;
   return (
     <>
@@ -84,11 +90,7 @@ export function MergedLog({ name, namespace, workloads, board, containers, names
         <Filter
           label="Search this log"
           value={wanted}
-          onChange={(text) => {
-            setWanted(text);
-            setSearch(undefined);
-            paper.current?.search(text.trim());
-          }}
+          onChange={filter}
         />
         <button
           type="button"
@@ -100,6 +102,11 @@ export function MergedLog({ name, namespace, workloads, board, containers, names
         {isFiltered && (
           <button type="button" class="button" onClick={() => setSearch(wanted.trim())}>
             Search further back
+          </button>
+        )}
+        {search !== undefined && (
+          <button type="button" class="button" onClick={() => filter("")}>
+            Follow again
           </button>
         )}
         <span class="quiet" role="status">
@@ -114,8 +121,15 @@ export function MergedLog({ name, namespace, workloads, board, containers, names
   );
 }
 
-function toShownLine({ board, container, time, text }: MergedLine, namesContainer: boolean): ShownLine {
-  return { text, origin: namesContainer ? `${board} ${container}` : board, timeMs: Date.parse(time) || Date.now() };
+function createLineConverter(namesContainer: boolean): (line: MergedLine) => ShownLine {
+  const newestMs = new Map<string, number>();
+  return ({ board, container, time, text }) => {
+    const log = `${board} ${container}`;
+    const timeMs = Date.parse(time) || Date.now();
+    const orderMs = Math.max(timeMs, newestMs.get(log) ?? timeMs);
+    newestMs.set(log, orderMs);
+    return { text, origin: namesContainer ? log : board, timeMs, orderMs };
+  };
 }
 
 function describeTroubles(troubles: ReadonlyMap<string, string>, isFollowing: boolean): string {

@@ -1,3 +1,5 @@
+import type { LogRead } from "./log-source.ts";
+
 const stamped = /^\d{4}-\d\d-\d\dT[\d:.]+Z /;
 
 export interface TimedText {
@@ -15,50 +17,47 @@ export function createLineParser(): (line: string) => TimedText {
   };
 }
 
-/** How far a log has been read. Streams are never resumed, so the next read overlaps, and its known lines are dropped. */
+/**
+ * How far a log has been read. Streams are never resumed, so the next read begins at the last line. Its timestamp serves
+ * only as that line's name: whatever follows it is new, also with an earlier date.
+ */
 export class LogPosition {
-  /** The newest time that was read, and the number of lines with that time. */
-  #time = "";
+  #last: TimedText | undefined;
+  /** The number of lines in a row that had the last one's timestamp. */
   #count = 0;
 
   get time(): string {
-    return this.#time;
+    return this.#last?.time ?? "";
   }
 
   get isAtStart(): boolean {
-    return this.#count === 0;
+    return this.#last === undefined;
   }
 
-  /** The time from which to read next. Boards take milliseconds, so it is a little early. */
-  get sinceMs(): number | undefined {
-    return this.#time === "" ? undefined : Date.parse(this.#time) - 1;
+  /** Where to read next. `sinceMs` is for a board that cannot find a line, and is a little early. */
+  get start(): Pick<LogRead, "fromLine" | "sinceMs"> {
+    return this.time === "" ? {} : { fromLine: this.time, sinceMs: Date.parse(this.time) - 1 };
   }
 
-  isBefore(time: string): boolean {
-    return this.#time < time;
-  }
-
-  isAfter(time: string): boolean {
-    return this.#time > time;
+  /** Whether a read that begins with this line goes on from here. */
+  isOverlap({ time }: TimedText): boolean {
+    return time === this.time || (time < this.time && Date.parse(time) >= Date.parse(this.time) - 1);
   }
 
   /** Returns the filter for the lines of one read. It accepts the new ones, and moves this position behind them. */
   beginRead(): (line: TimedText) => boolean {
     let known = this.#count;
-    // Behind the first new line, all are new: standard output and standard error are not strictly in order.
-    let isPast = false;
-    return ({ time }) => {
-      if (!isPast && time < this.#time) return false;
-      if (!isPast && time === this.#time && known > 0) {
-        known -= 1;
+    let isPast = this.isAtStart;
+    return (line) => {
+      if (!isPast && this.isOverlap(line)) {
+        if (line.time === this.time) known -= 1;
+        // A read of the last lines may have begun among those of one timestamp, and then has not counted all.
+        isPast = known <= 0 && line.text === this.#last?.text;
         return false;
       }
       isPast = true;
-      if (time === this.#time) this.#count += 1;
-      else if (time > this.#time) {
-        this.#time = time;
-        this.#count = 1;
-      }
+      this.#count = line.time === this.time ? this.#count + 1 : 1;
+      this.#last = line;
       return true;
     };
   }

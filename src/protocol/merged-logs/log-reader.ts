@@ -30,8 +30,6 @@ export interface ReaderContext {
   emit(lines: readonly LogLine[]): Promise<void>;
 }
 
-/** An engine finds a log's last lines at once, but reads all of it to find a time. So a read tries these lines first. */
-const overlapLines = 1_000;
 /** With `maySkip`, the most that a stream may bring in a second. Each line counts for its text and its timestamp. */
 const floodLength = 64 * 1024;
 const floodNote =
@@ -44,7 +42,7 @@ export function isAnswerOfBoard(thrown: unknown): boolean {
 
 export class LogReader {
   readonly #context: ReaderContext;
-  #position = new LogPosition();
+  readonly #position = new LogPosition();
   /** The source at the last complete read. */
   #known: LogSource | undefined;
   /** The number of last lines to begin with; undefined for all. */
@@ -52,8 +50,6 @@ export class LogReader {
   #sinceSeconds: number | undefined;
   /** The container may have restarted unseen. */
   #wasCut = false;
-  /** The previous container's lines seem newer than those of this one. */
-  #hasClockGoneBack = false;
   #isFlooding = false;
   #leftBytes: number;
 
@@ -101,7 +97,8 @@ export class LogReader {
   /** Reads new lines as they come, until the container ends or floods. Call it after `catchUp`. */
   async follow(source: LogSource): Promise<void> {
     try {
-      await this.#resume(source, { follow: true, previous: false });
+      // After a gap, the next `catchUp` finds out what has happened.
+      await this.#read(source, { follow: true, previous: false, ...this.#findStart() }, { mustOverlap: true });
     } catch (thrown) {
       this.#noteCut();
       throw thrown;
@@ -126,53 +123,45 @@ export class LogReader {
 
   async #readFurther(source: LogSource): Promise<void> {
     const hasRestarted = this.#known !== undefined && this.#known.run !== source.run;
-    if (hasRestarted || (this.#wasCut && !this.#hasClockGoneBack && !this.#position.isAtStart)) {
-      // Most containers have no previous one.
-      await this.#readOn(source, true).catch((thrown: unknown) => {
+    const { isAtStart } = this.#position;
+    if (hasRestarted || !(isAtStart || this.#isFlooding)) {
+      if (!isAtStart && (await this.#readOn(source, { previous: false, mustOverlap: true }))) return;
+      // The last line may be the previous container's, also before a listing shows the restart. Most have no previous one.
+      await this.#readOn(source, { previous: true, mustOverlap: !hasRestarted }).catch((thrown: unknown) => {
         if (!isAnswerOfBoard(thrown)) throw thrown;
       });
     }
-    if (hasRestarted) {
-      const last = await this.#readLastLine(source);
-      this.#hasClockGoneBack = last !== undefined && this.#position.isAfter(last.time);
-      if (this.#hasClockGoneBack) this.#position = new LogPosition();
-    }
-    await this.#readOn(source, false);
+    await this.#readOn(source, { previous: false, mustOverlap: false });
   }
 
-  async #readOn(source: LogSource, previous: boolean): Promise<void> {
-    const { maySkip, tailLines = overlapLines } = this.#context.options;
-    if (!maySkip) return this.#resume(source, { follow: false, previous });
-    const count = await this.#read(source, { follow: false, previous, tailLines, ...this.#findStart() });
-    this.#isFlooding = count !== "gap" && count >= tailLines;
-    if (this.#isFlooding) await this.#context.emit([{ source, time: this.#position.time, text: floodNote }]);
+  /** Returns false if the overlap is missing. */
+  async #readOn(source: LogSource, { previous, mustOverlap }: { previous: boolean; mustOverlap: boolean }) {
+    const { options, emit } = this.#context;
+    const tailLines = options.maySkip ? options.tailLines : undefined;
+    const count = await this.#read(source, { follow: false, previous, tailLines, ...this.#findStart() }, { mustOverlap });
+    if (count === "gap") return false;
+    this.#isFlooding = tailLines !== undefined && count >= tailLines;
+    if (this.#isFlooding) await emit([{ source, time: this.#position.time, text: floodNote }]);
+    return true;
   }
 
-  async #resume(source: LogSource, how: Pick<LogRead, "follow" | "previous">): Promise<void> {
-    const read = { ...how, ...this.#findStart() };
-    const outcome = this.#position.isAtStart
-      ? "gap"
-      : await this.#read(source, { ...read, tailLines: overlapLines }, { mustOverlap: true });
-    if (outcome === "gap") await this.#read(source, read);
-  }
-
-  #findStart(): Pick<LogRead, "sinceMs" | "sinceSeconds"> {
-    if (!this.#position.isAtStart) return { sinceMs: this.#position.sinceMs };
+  #findStart(): Pick<LogRead, "fromLine" | "sinceMs" | "sinceSeconds"> {
+    if (!this.#position.isAtStart) return this.#position.start;
     if (this.#sinceSeconds === undefined) return {};
     const { port, startMs } = this.#context;
     return { sinceSeconds: Math.max(1, this.#sinceSeconds + Math.round((port.nowMs() - startMs) / 1_000)) };
   }
 
-  /** Emits the new lines, and returns their number. With `mustOverlap`, returns "gap" instead if the first is new. */
+  /** Emits the new lines, and returns their number. With `mustOverlap`, returns "gap" instead if the last known line is missing. */
   async #read(source: LogSource, read: LogRead, { mustOverlap = false } = {}): Promise<number | "gap"> {
     const { options, emit } = this.#context;
     const search = options.search?.toLowerCase();
     const isNew = this.#position.beginRead();
     const isFlood = read.follow && options.maySkip ? this.#createFloodMeter() : () => false;
-    let hasOverlap = !mustOverlap;
+    let hasOverlap = !mustOverlap || this.#position.isAtStart;
     let count = 0;
     for await (const lines of this.#readLines(source, read)) {
-      if (!hasOverlap && this.#position.isBefore(lines[0]?.time ?? "")) return "gap";
+      if (!hasOverlap && lines[0] !== undefined && !this.#position.isOverlap(lines[0])) return "gap";
       hasOverlap = true;
       const fresh = lines.filter(isNew);
       const found = search === undefined ? fresh : fresh.filter(({ text }) => text.toLowerCase().includes(search));
@@ -181,7 +170,7 @@ export class LogReader {
       if (wanted.length > 0) await emit(wanted.map(({ time, text }) => ({ source, time, text })));
       if (this.isAtLimit || isFlood(fresh)) break;
     }
-    return count;
+    return hasOverlap ? count : "gap";
   }
 
   #spend(text: string): boolean {

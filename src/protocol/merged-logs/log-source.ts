@@ -27,6 +27,8 @@ export interface LogRead {
   /** By the board's clock. At most one of the two is set. */
   readonly sinceMs?: number | undefined;
   readonly sinceSeconds?: number | undefined;
+  /** In place of `sinceMs`: the timestamp of the first line. A log without such a line is read from its start. */
+  readonly fromLine?: string | undefined;
 }
 
 export interface LogListing {

@@ -14,6 +14,8 @@ export interface LogOptions {
   readonly sinceMs?: number;
   /** Or their greatest age, which the board judges by its own clock. */
   readonly sinceSeconds?: number;
+  /** Bramble's own parameter: the timestamp of the line with which a reader goes on. */
+  readonly fromLine?: string;
   readonly limitBytes?: number;
 }
 
@@ -31,6 +33,7 @@ export function parseLogOptions(query: URLSearchParams): LogOptions {
   const limitBytes = parseIntegerParameter(query, "limitBytes");
   const sinceSeconds = parseIntegerParameter(query, "sinceSeconds");
   const sinceMs = parseTimeParameter(query, "sinceTime");
+  const fromLine = parseTimeParameter(query, "fromLine") === undefined ? null : query.get("fromLine");
   const causes = [
     ...validateMinimum("tailLines", tailLines, 0, "must be greater than or equal to 0"),
     ...validateMinimum("limitBytes", limitBytes, 1, "must be greater than 0"),
@@ -48,6 +51,7 @@ export function parseLogOptions(query: URLSearchParams): LogOptions {
     ...(tailLines !== undefined && { tailLines }),
     ...(sinceMs !== undefined && { sinceMs }),
     ...(sinceSeconds !== undefined && { sinceSeconds }),
+    ...(fromLine !== null && { fromLine }),
     ...(limitBytes !== undefined && { limitBytes }),
   };
 }

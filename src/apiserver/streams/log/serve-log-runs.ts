@@ -1,5 +1,6 @@
 /** `/bramble/v1/namespaces/<namespace>/logs`: lists the logs on the boards, including deleted pods', or reads one. */
 
+import { epochMs } from "#lib/dates.ts";
 import type { ServerResponse } from "node:http";
 import { z } from "zod";
 import { ApiError } from "#api/api-error.ts";
@@ -12,6 +13,8 @@ import {
   isRunOfNamespace,
   type LogRun,
   type LogRuns,
+  type BoardRun,
+  runFilterSchema,
   runQuerySchema,
   runsMax,
 } from "#protocol/log-runs.ts";
@@ -33,7 +36,7 @@ const readSchema = z.object({
   pod: z.string().max(253),
   timestamps: z.stringbool().default(false),
   tailLines: z.coerce.number().int().nonnegative().optional(),
-  sinceMs: z.coerce.number().optional(),
+  ...runFilterSchema.pick({ sinceMs: true, sinceAgeMs: true, untilAgeMs: true }).shape,
 });
 
 /** Lists a namespace's logs on all boards, streams the one that `run` names, or merges those of `workloads`. Throws `ApiError`. */
@@ -68,7 +71,7 @@ async function readCreationMs({ objects }: LogSources, name: string, signal: Abo
 }
 
 async function listRuns(
-  { objects, boards }: LogSources,
+  { objects, boards, clock }: LogSources,
   { namespace, namespaceCreatedMs }: { readonly namespace: string; readonly namespaceCreatedMs: number },
   { answerMs = listMsMax, ...filter }: z.infer<typeof runQuerySchema>,
   signal: AbortSignal,
@@ -89,7 +92,7 @@ async function listRuns(
       const found = boardRunsSchema
         .parse(JSON.parse(answer.toString()))
         .filter((run) => isRunOfNamespace(run, namespaceCreatedMs))
-        .map((run) => ({ ...run, node }));
+        .map((run) => ({ ...correctDates(run, epochMs(clock.now())), node }));
       runs = [...runs, ...found].sort((one, other) => one.startMs - other.startMs).slice(-runsMax - 1);
     } catch (thrown) {
       missing.push(node);
@@ -102,6 +105,15 @@ async function listRuns(
     ...(slow.length > 0 && { slow: slow.sort() }),
     isCut: runs.length > runsMax,
   };
+}
+
+/** Dates a run by this voter's clock if its board's is wrong, so that the runs of all boards sort together. */
+function correctDates(run: BoardRun, nowMs: number): Omit<LogRun, "node"> {
+  const { startMs, endMs, ageMs = nowMs - startMs } = run;
+  const shiftMs = Math.round(nowMs - ageMs - startMs);
+  // The answer may have been under way for this long.
+  if (Math.abs(shiftMs) <= listMsMax) return run;
+  return { ...run, startMs: startMs + shiftMs, endMs: endMs && endMs + shiftMs, shiftMs };
 }
 
 function parseQuery<T>(schema: z.ZodType<T>, query: unknown): T {

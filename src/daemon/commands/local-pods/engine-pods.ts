@@ -1,4 +1,5 @@
 /** Implements `LocalPods` with the board's container engine. */
+import { readLogPart } from "#agent/logs/read-log-part.ts";
 import { label } from "#agent/pod/observed-pod.ts";
 import { findContainerForLog } from "#agent/streams/find-pod.ts";
 import type { LocalCommand, LocalLogOptions, LocalPods } from "#cli/local/local-pods.ts";
@@ -34,9 +35,9 @@ async function* readLog(
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const { id } = findContainerForLog(pod, observed, name, previous);
-  const since = sinceMs === undefined ? undefined : kernelMs(kernelNow(clock)) - sinceMs;
+  const part = { follow, timestamps, tailLines: tail, sinceMs: undefined, sinceAgeMs: sinceMs };
   let leftBytes = limitBytes;
-  for await (const bytes of runtime.logs(id, { follow, timestamps, tailLines: tail, sinceMs: since }, signal)) {
+  for await (const bytes of readLogPart((options) => runtime.logs(id, options, signal), part, clock)) {
     yield bytes.subarray(0, leftBytes);
     leftBytes -= bytes.length;
     if (leftBytes <= 0) return;
