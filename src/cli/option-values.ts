@@ -140,6 +140,22 @@ export function durationParser(option: string): (text: string) => number {
   };
 }
 
+/** Returns a parser for a past time: a date, or a duration before now in milliseconds. */
+export function pastTimeParser(option: string): (text: string) => Date | number {
+  return (text) => {
+    if (!/^\d{4}-/.test(text)) return durationParser(option)(text);
+    // Without a zone, a day begins at the user's midnight, as a time of the day is the user's.
+    const date = new Date(text.length === "2026-05-01".length ? `${text}T00:00` : text);
+    if (!Number.isNaN(date.getTime())) return date;
+    throw new UsageError(`${option} ${quoted(text)} is not a date: write it as in 2026-05-01 or 2026-05-01T08:00:00Z`);
+  };
+}
+
+/** The milliseconds since a time of `pastTimeParser`. */
+export function toAgeMs(time: Date | number, nowMs: number): number {
+  return time instanceof Date ? Math.max(1, nowMs - time.getTime()) : time;
+}
+
 export function revisionsParser(option: string): (text: string) => number {
   return (text) => {
     const revisions = /^\d{1,7}$/.test(text) ? Number(text) : 0;

@@ -109,7 +109,7 @@ export function buildProgram(
   addExtensions("afterResume");
   addCordonCommands(program, open);
   addExtensions("afterUncordon");
-  addPodCommands(program, actions, open, fallBack, kinds);
+  addPodCommands(program, actions, open, fallBack, kinds, io);
   addTransferCommands(program, actions, io);
   addExtensions("afterExec");
   program.commandsGroup("Sign releases, and get help with this program:");

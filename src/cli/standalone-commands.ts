@@ -29,7 +29,7 @@ export async function buildStandaloneProgram(
   const fallBack = fallBackToBoard(actions, io);
   const groups = [
     () => addReadingCommands(program, open, fallBack, loadKinds),
-    async () => addPodCommands(program, actions, open, fallBack, await loadKinds()),
+    async () => addPodCommands(program, actions, open, fallBack, await loadKinds(), io),
     async () => addCreatingCommands(program, open, io, await loadKinds()),
     () => addEditingCommands(program, open),
     () => addTransferCommands(program, actions, io),

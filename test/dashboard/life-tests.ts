@@ -123,11 +123,14 @@ export function applicationLifeTests(stage: Stage): void {
       await search.fill("store IS R");
       expect(await log.textContent()).toMatch(/^[\d:]+ b1 store store is ready\n$/);
       await page.getByRole("button", { name: "Search further back" }).click();
-      await page.getByText("Searched the last 10,000 lines").waitFor();
+      await page.getByText("1 match in the last 10,000 lines").waitFor();
       await expect.poll(() => log.textContent()).toMatch(/^[\d:]+ b1 store store is ready\n$/);
+      await search.fill("never written");
+      await page.getByRole("button", { name: "Search further back" }).click();
+      await page.getByText("No match in the last 10,000 lines").waitFor();
       fixture.board.unplug("it has no power");
       onTestFinished(() => fixture.board.plugIn());
-      await search.fill("");
+      await page.getByRole("button", { name: "Follow again" }).click();
       const notice = page.getByText("The logs of b1 are missing: it has no power.");
       await notice.waitFor();
       fixture.board.plugIn();

@@ -15,7 +15,7 @@ const container = { id: "", podUid: "", container: "main", attempt: "0", logFile
 const pathIn060 = "old/jobs/job/job1/main_0123456789ab_9000_9500__1.log";
 const currentPath = relative(
   "/",
-  keptPath("/", { ...place, ...container, startMs: 9_000, podCreatedMs: 1_000 }, 1, kernelDate(9_500)),
+  keptPath("/", { ...place, ...container, startMs: 9_000, podCreatedMs: 1_000, version: "5d8f" }, 1, kernelDate(9_500)),
 );
 
 async function keepLog(relativePath: string) {
@@ -43,7 +43,7 @@ it("refuses the kept log of a pod that is older than its namespace, whatever the
   const { read, list } = await keepLog(currentPath);
   expect(await read(1_000).text).toBe("hello\n");
   expect(await read(2_000).ended).toMatchObject({ type: "failed", reason: "NotFound" });
-  expect(await list()).toMatchObject([{ pod: "job1", podCreatedMs: 1_000 }]);
+  expect(await list()).toMatchObject([{ pod: "job1", podCreatedMs: 1_000, version: "5d8f" }]);
 });
 
 it("lists and reads a log that 0.6.0 has kept", async () => {

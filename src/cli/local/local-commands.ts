@@ -32,7 +32,7 @@ export function addLocalCommands(program: Command, actions: CliActions, io: CliC
     .action(async (pods: string[], flags: LocalPlace & LocalListFlags) => (await open(flags)).list(pods, flags));
   addLogsOptions(command("logs", "show the logs of a pod of this board").argument("[pod]")).action(
     async (pod: string | undefined, flags: LocalPlace & GivenLogsFlags) =>
-      (await open(flags)).logs(pod, toLogsFlags(flags)),
+      (await open(flags)).logs(pod, toLogsFlags(flags, io.nowMs())),
   );
   addExecOptions(command("exec", "run a command in a pod of this board")).action(
     async (pod: string, words: string[], flags: LocalPlace & ExecFlags) =>

@@ -90,6 +90,31 @@ describe.each(["logs kiosk -f", "compose logs -p kiosk -f"])("bramble %s", (line
     expect(said.err).toMatch(/^warning: [^\n]*\nb2 answers again\n$/);
   });
 
+  it("prints each line once when the clock of a running container goes back, also between two reads", async () => {
+    await using fleet = await KioskFleet.open(2);
+    const { boards } = fleet;
+    const { said, ended } = fleet.start(line);
+    const waitFor = (text: string) => eventually(text, () => `${said.out}${said.err}`.includes(text));
+    await eventually("both are followed", () => boards.followed.size === 2);
+    boards.nowMs -= 600_000;
+    boards.print("kiosk-b2", "live");
+    await waitFor("live");
+    boards.unplug("b2");
+    await waitFor("warning: the logs of b2 are missing");
+    boards.nowMs -= 600_000;
+    const unseen = ["one", "two", "three", "four", "five"];
+    for (const text of unseen) boards.print("kiosk-b2", text);
+    boards.plugIn("b2");
+    await waitFor("five");
+    await eventually("both are followed again", () => boards.followed.size === 2);
+    boards.nowMs += 3_600_000;
+    boards.print("kiosk-b2", "corrected");
+    await waitFor("corrected");
+    await fleet.remove();
+    await ended;
+    expect(textsOf(said.out, "b2")).toEqual(["begun on b2", "live", ...unseen, "corrected"]);
+  });
+
   it("takes up the new pod of a rollout from its first line, and a container whose clock has gone back", async () => {
     await using fleet = await KioskFleet.open(2);
     const { boards } = fleet;

@@ -1,10 +1,14 @@
 /** `bramble logs` for pods that are gone, with the boards' answers given. */
+
 import { beforeAll, expect, it } from "vitest";
 import { ApiError } from "#api/api-error.ts";
 import type { ApiTransport } from "#api/exchange.ts";
+import type { BoardStreams } from "#protocol/board-stream.ts";
 import { type LogRun, type LogRuns, logRunsPath } from "#protocol/log-runs.ts";
+import { serveKeptLogs } from "#test/support/agent/kept-log-boards.ts";
 import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
+import { KioskFleet } from "#test/support/cli/kiosk-fleet.ts";
 
 let api: ApiTransport;
 beforeAll(async () => {
@@ -130,4 +134,27 @@ it("prints the others before it waits for slow boards, and tells which stay sile
   expect(outBeforeWait).toMatch(/^b1 .* a é 2\n$/);
   expect(said.out).toMatch(/^b1 .* a é 2\nshed .* b é 1\n$/);
   expect(said.err).toContain("logs on barn are missing");
+});
+
+it.each([
+  ["--since 10s", "16 17 18 19 20"],
+  ["--since DATE", "16 17 18 19 20"],
+  ["--since 10s --until 4s", "16 17 18"],
+])("shows the same lines of a board whose clock is an hour behind, with %s", async (range, numbers) => {
+  await using fleet = await KioskFleet.open(2);
+  const lines = Array.from({ length: 20 }, (_, index) => ({ ageMs: 39_000 - index * 2_000, text: `${index + 1}` }));
+  const kept = [
+    { board: "b1", nowMs: Date.now(), lines },
+    { board: "b2", nowMs: Date.now() - 3_600_000, lines },
+  ];
+  const boards: BoardStreams = fleet.boards;
+  boards.open = await serveKeptLogs(kept);
+  // The command's own clock stands still, and shows yet another date.
+  const line = `logs app/kiosk --history ${range.replace("DATE", "2030-01-01T11:59:50Z")}`;
+  const connect = async () => connectionTo(fleet.transport, { text: (...given) => fleet.transport.stream(...given) });
+  const { out, err } = await brambleCommand(line, { actions: { connect }, nowMs: Date.parse("2030-01-01T12:00:00Z") });
+  const printed = (board: string) => out.match(new RegExp(`(?<=^${board} .*] ).*`, "gm"))?.join(" ");
+  expect([err, printed("b1"), printed("b2")]).toEqual(["", numbers, numbers]);
+  // The boards' lines alternate, as they were written.
+  expect(out.match(/\d+$/gm)?.join(" ")).toBe(numbers.replace(/\d+/g, "$& $&"));
 });

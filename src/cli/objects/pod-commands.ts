@@ -5,10 +5,10 @@ import { podResource } from "#api/kinds/pod.ts";
 import { isMissing, isNotFound } from "#client/refusal.ts";
 import { UsageError } from "#lib/errors.ts";
 import { type BoardChoice, hasBoardChoice } from "../board-choice.ts";
-import type { CliActions } from "../cli-actions.ts";
+import type { CliActions, CliContext } from "../cli-actions.ts";
 import { podNameOf } from "../local/local-session.ts";
 import type { FallBack } from "../local/without-fleet.ts";
-import { durationParser } from "../option-values.ts";
+import { pastTimeParser, toAgeMs } from "../option-values.ts";
 import { addGroupOptions, type GroupFlags } from "../run-on-boards.ts";
 import { addConnectionOptions } from "../shared-options.ts";
 import { ExitCode } from "./exit-code.ts";
@@ -42,8 +42,9 @@ export function addCordonCommands(program: Command, open: Open): void {
   }
 }
 
-export type GivenLogsFlags = LogsFlags & { readonly since?: number };
+export type GivenLogsFlags = LogsFlags & { readonly since?: Date | number };
 
+type GivenEnd = { readonly until?: Date | number };
 type ShowFlags = Flags & HistoryFlags & BoardChoice;
 
 export interface ExecFlags {
@@ -58,6 +59,7 @@ export function addPodCommands(
   open: Open,
   fallBack: FallBack,
   kinds: readonly KindCommands[],
+  io: CliContext,
 ): void {
   const logs = namespacedCommand(
     program.command("logs").description("show the logs of an application or a pod, also of a deleted one"),
@@ -66,12 +68,13 @@ export function addPodCommands(
     .option("--no-prefix", "do not begin the lines of several pods with their board and pod")
     .option("--history", "also earlier containers and deleted pods, from all boards, sorted by time", false)
     .addOption(
-      new Option("--until <duration>", "with --history: only lines older than this")
-        .argParser(durationParser("--until"))
+      new Option("--until <time>", "with --history: only lines older than this")
+        .argParser(pastTimeParser("--until"))
         .implies({ history: true }),
     )
-    .action((pod: string | undefined, given: ShowFlags & GivenLogsFlags) => {
-      const flags = { ...given, ...toLogsFlags(given) };
+    .action((pod: string | undefined, { until, ...given }: Omit<ShowFlags, "until"> & GivenLogsFlags & GivenEnd) => {
+      const end = until === undefined ? {} : { until: toAgeMs(until, io.nowMs()) };
+      const flags = { ...given, ...toLogsFlags(given, io.nowMs()), ...end };
       return flags.history ? showHistory(pod, flags, open, kinds) : showLogs(pod, flags, open, fallBack, kinds);
     });
   const exec = namespacedCommand(
@@ -199,7 +202,7 @@ async function showHistory(
 }
 
 export function addLogsOptions(command: Command): Command {
-  const sinceValue = durationParser("--since");
+  const sinceValue = pastTimeParser("--since");
   return command
     .option("-c, --container <name>", "logs of this container")
     .option("--all-containers", "logs of all containers", false)
@@ -207,14 +210,18 @@ export function addLogsOptions(command: Command): Command {
     .option("-p, --previous", "logs of the previous container", false)
     .option("--timestamps", "show the time of each line", false)
     .addOption(new Option("--tail <lines>", "show only this many of the last lines").argParser(parseWholeNumber))
-    .addOption(new Option("--since <duration>", "show only lines newer than this, as in 10m").argParser(sinceValue))
+    .addOption(
+      new Option("--since <time>", "show only lines newer than this, as in 10m or 2026-05-01T08:00:00Z").argParser(
+        sinceValue,
+      ),
+    )
     .addOption(new Option("--limit-bytes <bytes>", "stop after this many bytes").argParser(parseWholeNumber))
     .addOption(selectorOption())
     .option("--prefix", "begin each line with the pod's name");
 }
 
-export function toLogsFlags(flags: GivenLogsFlags): LogsFlags {
-  return { ...flags, ...(flags.since !== undefined && { sinceMs: flags.since }) };
+export function toLogsFlags(flags: GivenLogsFlags, nowMs: number): LogsFlags {
+  return { ...flags, ...(flags.since !== undefined && { sinceMs: toAgeMs(flags.since, nowMs) }) };
 }
 
 export function addExecOptions(command: Command): Command {

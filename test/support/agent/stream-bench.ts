@@ -80,7 +80,7 @@ export function openStream(bench: StreamBench, request: StreamRequest) {
     slice: () => slice,
     hostAddress: "10.99.0.1",
     servers,
-    clock: new VirtualClock(),
+    clock: bench.clock,
     ...(keptLogs !== undefined && { keptLogs }),
     log: silentLogger,
   };

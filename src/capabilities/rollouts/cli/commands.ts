@@ -11,10 +11,12 @@ import {
 import type { CommandSet } from "#cli/command-set.ts";
 import { type ApplicationCommands, parseApplications, yesOption } from "#cli/objects/application-words.ts";
 import type { KindCommands } from "#cli/objects/kind-commands.ts";
+import { addLogFilterOptions } from "#cli/objects/log-filter-options.ts";
 import { type Flags, namespacedCommand, type Open, sessionOpener } from "#cli/objects/object-options.ts";
 import { optionalDuration, parseWholeNumber } from "#cli/objects/object-values.ts";
 import { withNamespaceFallback } from "#cli/objects/with-share.ts";
 import { overrideBusyPods } from "./busy-pods.ts";
+import type { FailedLogsFlags } from "./failed-logs.ts";
 import { findApplicationOfService, findRollouts, type NamedRollout } from "./named-rollouts.ts";
 import { pinBoards, unpinBoards } from "./pin-commands.ts";
 import { type HistoryFlags, showRolloutHistory } from "./rollout-history.ts";
@@ -85,6 +87,19 @@ function addRolloutCommands(
     .addOption(new Option("-o, --output <form>", "print for a program to read").choices(["json", "yaml"]))
     .action(async (words: string[], flags: Flags & HistoryFlags) =>
       showRolloutHistory(await find(words, flags), flags),
+    );
+  addLogFilterOptions(
+    namespacedCommand(
+      rollout.command("logs").description("show the logs of the revision that failed, also after its undo"),
+    ),
+  )
+    .argument("<object...>", "as in daemonset/web or app/notes")
+    .option("--revision <n>", "show those of this revision", parseWholeNumber)
+    .option("-c, --container <name>", "logs of this container")
+    .option("--tail <lines>", "show only this many of each container's last lines", parseWholeNumber)
+    .option("--timestamps", "show the time of each line", false)
+    .action(async (words: string[], flags: Flags & FailedLogsFlags) =>
+      (await import("./failed-logs.ts")).printFailedLogs(await find(words, flags), flags),
     );
   namespacedCommand(rollout.command("undo").description("return to an earlier revision"))
     .argument("<object...>", "as in deployment/web; app/NAME takes back an application's last change")

@@ -1,18 +1,19 @@
 /** Prints the news of one rollout for `bramble rollout status`: its stages, and each board's step. */
 
 import { hasEarlierRevision } from "#api/rules/workload-revisions.ts";
+import { formatWorkload } from "#cli/objects/named-application.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
 import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { rollbackWarnings } from "../contract/annotations.ts";
-import { blamesRestoredVersion, findMainFailure } from "../contract/failure-text.ts";
+import { blamesRestoredVersion, failedLogsCommand, findMainFailure } from "../contract/failure-text.ts";
 import { isProject, readRolloutStatus, readStoredRevisions } from "../contract/history/read-history.ts";
 import { isPodOfRevision } from "../contract/history/revision-history.ts";
 import { isUnproven, type RolloutStatus } from "../contract/rollout-state.ts";
 import { formatBusyPods } from "./busy-pods.ts";
 import { describeRunningRevisions, describeRunningVersions, withRevisions } from "./count-running.ts";
-import { isProjectTarget, type NamedRollout } from "./named-rollouts.ts";
+import { isProjectTarget, type NamedRollout, nameApplication } from "./named-rollouts.ts";
 import { describeBoardsPassedBy, findEnding } from "./remaining-boards.ts";
 import { createContextReader, readPodProgress, type UnreadyPod, withPinAges } from "./rollout-objects.ts";
 import { describeRolloutProgress, isGenerationObserved } from "./rollout-progress.ts";
@@ -151,6 +152,8 @@ async function reportFailure(
     }
   }
   const log = findMainFailure(status)?.log;
-  if (log) out(`The last log lines of the version that failed:\n${indentLog(log)}`);
+  const word = isProject(workload) ? `app/${nameApplication(workload)}` : formatWorkload(workload);
+  const command = failedLogsCommand(workload.metadata.namespace, word);
+  if (log) out(`The last log lines of the version that failed:\n${indentLog(log)}For all of them: ${command}\n`);
   return undefined;
 }

@@ -35,3 +35,8 @@ export function findMainFailure({
     phase === "Undone" || undoing !== undefined ? failure.version !== good : failure.version === version,
   );
 }
+
+/** The command that shows the logs of a failed revision. `word` is as in `app/shop` or `deployment/web`. */
+export function failedLogsCommand(namespace: string | undefined, word: string): string {
+  return `bramble rollout logs -n ${namespace} ${word}`;
+}

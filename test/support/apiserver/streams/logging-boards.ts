@@ -1,5 +1,9 @@
 /** Boards with one container each, whose logs behave as an engine's do, and which can lose their power. */
+
 import { EventEmitter, once } from "node:events";
+import { readLogPart } from "#agent/logs/read-log-part.ts";
+import type { RuntimeLogOptions } from "#agent/ports/runtime.ts";
+import { fleetDate } from "#lib/dates.ts";
 import {
   type BoardStream,
   BoardStreamError,
@@ -71,34 +75,44 @@ export class LoggingBoards implements BoardStreams {
       ended.resolve(how);
       this.#changes.emit("change");
     };
-    const read = () => this.#read(board, request, entries, { end, isOpen: () => isOpen });
+    const read = () => this.#serve(board, request, entries, { end, isOpen: () => isOpen });
     const close = () => end({ type: "closed" });
     return { read, close, ended: ended.promise, write: async () => {}, finish() {}, resize() {} };
   }
 
-  async *#read(
+  /** Chooses the lines with a board's own code. */
+  async *#serve(
     board: string,
     request: LogRequest,
     entries: readonly Entry[],
     stream: { end(how: StreamEnd): void; isOpen(): boolean },
   ) {
-    const { pod, tailLines = entries.length, sinceSeconds, timestamps, follow } = request;
-    const sinceMs = sinceSeconds === undefined ? (request.sinceMs ?? 0) : this.nowMs - sinceSeconds * 1_000;
-    const stamp = (timeMs: number) => (timestamps ? new Date(timeMs).toISOString().replace("Z", "000000Z ") : "");
-    for (let next = Math.max(0, entries.length - tailLines); stream.isOpen();) {
+    const { pod, follow, timestamps, tailLines, sinceMs, sinceSeconds, fromLine } = request;
+    const part = { follow, timestamps, tailLines, sinceMs, fromLine, sinceAgeMs: sinceSeconds && sinceSeconds * 1_000 };
+    const clock = { now: () => fleetDate(this.nowMs), monotonicMs: () => 0, after: () => () => {} };
+    const isOn = () => stream.isOpen() && !this.#unplugged.has(board);
+    yield* readLogPart((options) => this.#read(pod, entries, options, isOn), part, clock);
+    if (!this.#unplugged.has(board)) return stream.end({ type: "closed" });
+    // The link breaks within a line.
+    yield Buffer.from(`${stampOf(this.nowMs)}tor`);
+    stream.end({ type: "failed", reason: "Unavailable", message: `board ${board} lost its connection` });
+  }
+
+  async *#read(pod: string, entries: readonly Entry[], options: RuntimeLogOptions, isOn: () => boolean) {
+    const { tailLines = entries.length, sinceMs = 0, timestamps, follow } = options;
+    for (let next = Math.max(0, entries.length - tailLines); isOn();) {
       const some = entries.slice(next, next + 500);
       next += some.length;
       const lines = some
         .filter(({ timeMs }) => timeMs >= sinceMs)
-        .map(({ timeMs, text }) => `${stamp(timeMs)}${text}\n`);
-      if (this.#unplugged.has(board)) {
-        // The link breaks within a line.
-        yield Buffer.from(`${stamp(this.nowMs)}tor`);
-        stream.end({ type: "failed", reason: "Unavailable", message: `board ${board} lost its connection` });
-      } else if (lines.length > 0) yield Buffer.from(lines.join(""));
-      else if (some.length > 0) continue;
+        .map(({ timeMs, text }) => `${timestamps ? stampOf(timeMs) : ""}${text}\n`);
+      if (some.length > 0) yield Buffer.from(lines.join(""));
       else if (follow && this.#runs.get(pod)?.at(-1) === entries) await once(this.#changes, "change");
-      else stream.end({ type: "closed" });
+      else return;
     }
   }
+}
+
+function stampOf(timeMs: number): string {
+  return new Date(timeMs).toISOString().replace("Z", "000000Z ");
 }

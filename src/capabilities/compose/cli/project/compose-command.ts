@@ -7,7 +7,7 @@ import { addLogFilterOptions } from "#cli/objects/log-filter-options.ts";
 import { dryRunOption, sessionOpener } from "#cli/objects/object-options.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import { parseWholeNumber } from "#cli/objects/object-values.ts";
-import { durationParser, nameParser } from "#cli/option-values.ts";
+import { nameParser, pastTimeParser } from "#cli/option-values.ts";
 import { addConnectionOptions } from "#cli/shared-options.ts";
 import type { ComposeActions } from "../compose-options.ts";
 import type { ProjectChoice } from "./find-project.ts";
@@ -75,7 +75,11 @@ function addLogsCommand(compose: Command, act: Act): void {
     .option("-f, --follow", "keep showing new lines, also of new containers")
     .option("--tail <lines>", "show only this many of each container's last lines, or all", parseTail)
     .option("-n <lines>", "the same as --tail; with a name, the same as --namespace")
-    .option("--since <time>", "show only lines newer than this, as in 10m or 2026-05-01T08:00:00Z", parseSince)
+    .option(
+      "--since <time>",
+      "show only lines newer than this, as in 10m or 2026-05-01T08:00:00Z",
+      pastTimeParser("--since"),
+    )
     .option("-t, --timestamps", "show the time of each line")
     .option("--no-log-prefix", "do not begin each line with the board and the service")
     .option("--no-color", "always on; accepted as in Docker Compose");
@@ -153,6 +157,3 @@ function filterParser(key: string): (text: string) => string {
 }
 
 /** Parses a date, or a duration in milliseconds. */
-function parseSince(text: string): Date | number {
-  return /^\d{4}-/.test(text) && !Number.isNaN(Date.parse(text)) ? new Date(text) : durationParser("--since")(text);
-}

@@ -5,6 +5,7 @@ import { isTerminating } from "#api/kinds/pod-state.ts";
 import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
 import { readWorkloadState } from "#api/rules/workload-state.ts";
 import { rollbackWarnings, wantsSafeRollouts } from "#capabilities/rollouts/contract/annotations.ts";
+import { failedLogsCommand } from "#capabilities/rollouts/contract/failure-text.ts";
 import {
   createProjectReader,
   describeIncompleteApply,
@@ -48,6 +49,7 @@ export async function createProjectWait(
   let wasStopped = false;
   const readView = createProjectReader(send);
   const name = projectNameFromKey(first.metadata.name ?? "");
+  const logAdvice = `see \`${failedLogsCommand(first.metadata.namespace, `app/${name}`)}\``;
   const waitFor = (why?: string): Awaited[] => [
     {
       service: name,
@@ -61,7 +63,7 @@ export async function createProjectWait(
     if (project === undefined) throw new UsageError(`${name} was deleted meanwhile`);
     const [undo] = rollbackWarnings(project);
     hasEarlierUndo &&= undo !== undefined;
-    if (undo !== undefined && !hasEarlierUndo) throw new UsageError(`${name} has failed: ${undo}`);
+    if (undo !== undefined && !hasEarlierUndo) throw new UsageError(`${name} has failed: ${undo}; ${logAdvice}`);
     const view = await readView(project);
     if (view.isPending) return waitFor(view.unapplied.length > 0 ? describeIncompleteApply(view.unapplied) : undefined);
     if (view.set === undefined) return [];
@@ -77,7 +79,7 @@ export async function createProjectWait(
     if (crashing !== undefined) throw describeCrash(crashing.spec.containers[0]?.name);
     const message = toOneLine(status?.message ?? "");
     // The undo may follow a moment later.
-    if (status?.phase === "Stopped" && wasStopped) throw new UsageError(`${name} has failed: ${message}`);
+    if (status?.phase === "Stopped" && wasStopped) throw new UsageError(`${name} has failed: ${message}; ${logAdvice}`);
     wasStopped = status?.phase === "Stopped";
     if (wasStopped) return waitFor();
     const advice = `see \`bramble rollout status -n ${project.metadata.namespace} app/${name}\``;

@@ -10,6 +10,7 @@ import { findStoredLogs, printStoredLogs } from "#cli/objects/log-history.ts";
 import type { LogsFlags } from "#cli/objects/logs-command.ts";
 import { printMergedLogs } from "#cli/objects/merged-logs.ts";
 import { ObjectSession } from "#cli/objects/object-session.ts";
+import { toAgeMs } from "#cli/option-values.ts";
 import { messageOf, UsageError } from "#lib/errors.ts";
 import { type LogListing, type LogSource, listLogSources } from "#protocol/merged-logs/log-source.ts";
 import { type DataWorkload, isActive, parseWorkloads } from "../../contract/workload-data.ts";
@@ -86,7 +87,6 @@ function toLogsFlags(
   { follow = false, timestamps = false, tail, since, search }: ServiceLogsFlags,
   nowMs: number,
 ): LogsFlags {
-  const sinceMs = since instanceof Date ? Math.max(1, nowMs - since.getTime()) : since;
   return {
     follow,
     timestamps,
@@ -94,7 +94,7 @@ function toLogsFlags(
     allContainers: false,
     previous: false,
     ...(typeof tail === "number" && { tail }),
-    ...(sinceMs !== undefined && { sinceMs }),
+    ...(since !== undefined && { sinceMs: toAgeMs(since, nowMs) }),
   };
 }
 

@@ -6,9 +6,11 @@ import { isPodActive, isTerminating } from "#api/kinds/pod-state.ts";
 import { findUnheardBoards } from "#api/requests/ending-pods.ts";
 import { findReasonToRest, orderContainers, restartWorkload, startWorkload } from "#api/requests/steer-workload.ts";
 import { containerOrderAnnotation, hasStopOrder } from "#api/rules/container-order.ts";
+import { hasEarlierRevision } from "#api/rules/workload-revisions.ts";
 import { readWorkloadState } from "#api/rules/workload-state.ts";
 import { askEveryMs } from "#api/typed-requests.ts";
 import { rollbackWarnings, wantsSafeRollouts } from "#capabilities/rollouts/contract/annotations.ts";
+import { failedLogsCommand } from "#capabilities/rollouts/contract/failure-text.ts";
 import { readRolloutStatus } from "#capabilities/rollouts/contract/history/read-history.ts";
 import { type LeftBehind, summarizeLeftBehind } from "#capabilities/rollouts/contract/left-behind.ts";
 import { isUnproven } from "#capabilities/rollouts/contract/rollout-state.ts";
@@ -239,7 +241,8 @@ async function listWaitsForPerson(session: ObjectSession, live: readonly DataWor
 
 function requireNoFailure(workload: DataWorkload, earlierUndos: readonly string[]): void {
   const undo = rollbackWarnings(workload.object).find((text) => !earlierUndos.includes(text));
-  if (undo !== undefined) throw new UsageError(`${workload.service} has failed: ${undo}`);
+  if (undo !== undefined)
+    throw new UsageError(`${workload.service} has failed: ${undo}; see \`${findLogsCommand(workload, true)}\``);
   if (readWorkloadState(workload.object) === "failed") throw serviceFailedError(workload);
 }
 
@@ -289,7 +292,16 @@ function describeWaits(workload: DataWorkload): readonly string[] {
 }
 
 function serviceFailedError(workload: DataWorkload): UsageError {
-  return new UsageError(`${workload.service} has failed: see \`bramble compose logs ${readMainService(workload)}\``);
+  const command = findLogsCommand(workload, wantsSafeRollouts(workload.object));
+  return new UsageError(`${workload.service} has failed: see \`${command}\``);
+}
+
+/** After an undo, `compose logs` would show the good pods. */
+function findLogsCommand(workload: DataWorkload, mayBeUndone: boolean): string {
+  const { kind, metadata } = workload.object;
+  return mayBeUndone && hasEarlierRevision(`${kind.toLowerCase()}s`, metadata)
+    ? failedLogsCommand(metadata.namespace, `${kind.toLowerCase()}/${metadata.name}`)
+    : `bramble compose logs ${readMainService(workload)}`;
 }
 
 export function warnOfSharedPods({ io }: ObjectSession, workloads: readonly DataWorkload[], names: readonly string[]) {
