@@ -1,10 +1,8 @@
 /** Serves a container's log: the existing lines and, with `follow`, new ones until the container ends. */
 
-import { readLogPart } from "../logs/read-log-part.ts";
-import { kernelNow } from "#lib/clock.ts";
-import { kernelMs } from "#lib/dates.ts";
 import type { StreamRequest } from "#protocol/board-stream.ts";
 import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
+import { readLogPart } from "../logs/read-log-part.ts";
 import { findContainerForLog, findPod, observePodInEngine } from "./find-pod.ts";
 import type { StreamContext } from "./stream-context.ts";
 import { StreamRefusal } from "./stream-refusal.ts";
@@ -22,13 +20,25 @@ export async function serveLog(
     request.container,
     request.previous,
   );
-  const { follow, timestamps, tailLines, sinceMs, sinceSeconds, fromLine, limitBytes = Number.POSITIVE_INFINITY } = request;
+  const {
+    follow,
+    timestamps,
+    tailLines,
+    sinceMs,
+    sinceSeconds,
+    fromLine,
+    limitBytes = Number.POSITIVE_INFINITY,
+  } = request;
   const part = { follow, timestamps, tailLines, sinceMs, fromLine, sinceAgeMs: sinceSeconds && sinceSeconds * 1_000 };
   // Stops reading at the limit, and not only when the client disconnects.
   const enough = new AbortController();
   const stop = () => enough.abort(signal.reason);
   signal.addEventListener("abort", stop, { once: true });
-  const lines = readLogPart((options) => context.runtime.logs(container.id, options, enough.signal), part, context.clock);
+  const lines = readLogPart(
+    (options) => context.runtime.logs(container.id, options, enough.signal),
+    part,
+    context.clock,
+  );
   stream.accept();
   let left = limitBytes;
   try {

@@ -4,7 +4,7 @@ import { beforeAll, expect, it } from "vitest";
 import { ApiError } from "#api/api-error.ts";
 import type { ApiTransport } from "#api/exchange.ts";
 import type { BoardStreams } from "#protocol/board-stream.ts";
-import { type LogRun, type LogRuns, logRunsPath } from "#protocol/log-runs.ts";
+import { type LogRun, type LogRuns, logRunsPath, logRunsSchema } from "#protocol/log-runs.ts";
 import { serveKeptLogs } from "#test/support/agent/kept-log-boards.ts";
 import { administrator, TestApi } from "#test/support/apiserver/test-api.ts";
 import { brambleCommand, connectionTo } from "#test/support/cli/bramble-command.ts";
@@ -152,9 +152,17 @@ it.each([
   // The command's own clock stands still, and shows yet another date.
   const line = `logs app/kiosk --history ${range.replace("DATE", "2030-01-01T11:59:50Z")}`;
   const connect = async () => connectionTo(fleet.transport, { text: (...given) => fleet.transport.stream(...given) });
-  const { out, err } = await brambleCommand(line, { actions: { connect }, nowMs: Date.parse("2030-01-01T12:00:00Z") });
+  const { code, out } = await brambleCommand(line, { actions: { connect }, nowMs: Date.parse("2030-01-01T12:00:00Z") });
   const printed = (board: string) => out.match(new RegExp(`(?<=^${board} .*] ).*`, "gm"))?.join(" ");
-  expect([err, printed("b1"), printed("b2")]).toEqual(["", numbers, numbers]);
-  // The boards' lines alternate, as they were written.
-  expect(out.match(/\d+$/gm)?.join(" ")).toBe(numbers.replace(/\d+/g, "$& $&"));
+  expect([code, printed("b1"), printed("b2")]).toEqual([0, numbers, numbers]);
+  const listed = await fleet.transport.request({ method: "GET", path: logRunsPath("default"), query: {} });
+  const { startMs = 0 } = logRunsSchema.parse(listed.body).runs.find(({ node }) => node === "b2") ?? {};
+  expect(Math.abs(Date.now() - 39_000 - startMs)).toBeLessThan(30_000);
+});
+
+it("merges the lines of a board with a wrong clock in their true order", async () => {
+  const { run, log } = runOf("b", 3_602);
+  const ahead = { run: { ...run, startMs: 2_000, shiftMs: -3_600_000 }, log };
+  const { out } = await logs("--history deployment/web", [runOf("a", 1, 3), ahead]);
+  expect(out.match(/\d+$/gm)).toEqual(["1", "3602", "3"]);
 });

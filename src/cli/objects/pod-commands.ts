@@ -44,7 +44,7 @@ export function addCordonCommands(program: Command, open: Open): void {
 
 export type GivenLogsFlags = LogsFlags & { readonly since?: Date | number };
 
-type GivenEnd = { readonly until?: Date | number };
+type GivenHistory = { readonly history: boolean; readonly until?: Date | number };
 type ShowFlags = Flags & HistoryFlags & BoardChoice;
 
 export interface ExecFlags {
@@ -72,7 +72,7 @@ export function addPodCommands(
         .argParser(pastTimeParser("--until"))
         .implies({ history: true }),
     )
-    .action((pod: string | undefined, { until, ...given }: Omit<ShowFlags, "until"> & GivenLogsFlags & GivenEnd) => {
+    .action((pod: string | undefined, { until, ...given }: Flags & BoardChoice & GivenLogsFlags & GivenHistory) => {
       const end = until === undefined ? {} : { until: toAgeMs(until, io.nowMs()) };
       const flags = { ...given, ...toLogsFlags(given, io.nowMs()), ...end };
       return flags.history ? showHistory(pod, flags, open, kinds) : showLogs(pod, flags, open, fallBack, kinds);
