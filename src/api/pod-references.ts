@@ -1,6 +1,7 @@
 /** The objects that a pod refers to, which its board must have. */
 
 import { z } from "zod";
+import { memoize } from "#lib/memoize.ts";
 import type { Pod } from "./kinds/pod.ts";
 import { containersOf } from "./kinds/pod-state.ts";
 import type { Volume } from "./kinds/volume.ts";
@@ -26,7 +27,7 @@ export interface Reference {
  * Lists, without duplicates, the ConfigMaps, Secrets and claims that a pod uses for volumes, variables and image pulls.
  * Includes the pull Secrets of the pod's announced next version.
  */
-export function referencesOf(pod: Pod): readonly Reference[] {
+export const referencesOf = memoize((pod: Pod): readonly Reference[] => {
   const announced = nextPulls.read(pod).value;
   const next = announced ? [announced, ...(announced.siblings ?? [])].flatMap(({ pullSecrets }) => pullSecrets) : [];
   const all = [
@@ -34,7 +35,7 @@ export function referencesOf(pod: Pod): readonly Reference[] {
     ...next.map((name): Reference => ({ kind: "Secret", name })),
   ];
   return Array.from(new Map(all.map((each) => [`${each.kind} ${each.name}`, each])).values());
-}
+});
 
 /** Lists the references of a pod's spec, with duplicates. By default, ephemeral volumes have no claim, as in a template. */
 export function specReferences(

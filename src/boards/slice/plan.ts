@@ -14,6 +14,7 @@ import { type ReferencedKind, referencesOf } from "#api/pod-references.ts";
 import { selectsPod } from "#api/rules/network-policy/pod-isolation.ts";
 import { volumeOfClaim } from "#api/rules/volumes/volume-of-claim.ts";
 import { fleetNamesMap } from "#api/services/cluster-dns.ts";
+import { memoize } from "#lib/memoize.ts";
 import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
 import type { FormerVoters } from "#protocol/recovery-exchange.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
@@ -54,13 +55,16 @@ export interface Slice {
   readonly peers: Peers;
 }
 
+/** Most objects stay from one slice to the next, and a string that is used again needs no new hash. */
+const keyOf = memoize(sliceKey);
+
 /** Computes a board's slice. Reuses `held` (its current peers) if given, so the cost does not grow with the fleet. */
 export function planSlice(board: string, source: SliceSource, held?: Peers): Slice {
   const own = new Map<string, SliceObject>();
   const add = (stored: SliceObject) => {
     let object: SliceObject | undefined = stored;
     for (const { adapt } of source.hooks) if (adapt && object) object = adapt(board, object);
-    if (object !== undefined) own.set(sliceKey(object), object);
+    if (object !== undefined) own.set(keyOf(object), object);
   };
   add(fleetObject(source.voters(), source.formerVoters?.()));
   const node = source.node(board);
@@ -131,9 +135,8 @@ export function toSentSlice({ own, peers }: Slice): SentSlice {
 
 /** The changes from the slice that was sent to a board to `next`; undefined if there are none. */
 export function planChange(sent: SentSlice, next: Slice): SliceChange | undefined {
-  const upserts = Array.from(next.own).flatMap(([key, object]) =>
-    sent.own.get(key) === object.metadata.resourceVersion ? [] : [object],
-  );
+  const upserts: SliceObject[] = [];
+  for (const [key, object] of next.own) if (sent.own.get(key) !== object.metadata.resourceVersion) upserts.push(object);
   const removes = Array.from(sent.own.keys()).filter((key) => !next.own.has(key));
   if (sent.peers !== next.peers) {
     const isPeer = (key: string) => !sent.own.has(key) && !next.own.has(key);

@@ -53,7 +53,7 @@ export function boardJobsExtension(host: ExtensionHost, options: BoardJobsOption
     beforeStop: (pod) =>
       context.isEngineStopping() ? jobs?.findRunner(pod.metadata.uid)?.noteStop().catch(board.onError) : undefined,
     sliceChanged() {
-      if (jobs !== undefined) jobs.wake();
+      if (jobs !== undefined) jobs.sliceChanged();
       else if (isNeeded()) work.start(board.onError);
     },
     engineReady() {

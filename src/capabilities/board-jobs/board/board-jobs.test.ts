@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { label } from "#agent/pod/observed-pod.ts";
 import { formatTime } from "#api/meta/time.ts";
 import type { RunHolds } from "#capabilities/volumes/contract/run-holds.ts";
@@ -23,7 +23,7 @@ async function startBoard(order: object = {}, container: object = {}, pod: objec
   const bench = await agentBench();
   const { board, clock, engine } = bench;
   onTestFinished(() => board.remove());
-  const time = { isSure: () => true, zoneName: () => "Asia/Tokyo" };
+  const time = { isSure: () => true, zoneName: vi.fn(() => "Asia/Tokyo") };
   let jobs: BoardJobsExtension | undefined;
   let boots = 0;
   const start = async () => {
@@ -64,6 +64,8 @@ async function startBoard(order: object = {}, container: object = {}, pod: objec
   const findRun = () => bench.running().find(({ labels }) => labels[label.role] === "app");
   return {
     ...bench,
+    /** Each plan of a job with a schedule asks for the zone once. */
+    countPlans: () => time.zoneName.mock.calls.length,
     handIn,
     report,
     findRun,
@@ -353,4 +355,32 @@ it("pauses a run while its claim is saved, and starts none during that pause", a
   });
   await whenRunning();
   expect(await board.agent.claims.runWhilePaused([claimName], async () => findRun()?.isPaused)).toBe(true);
+});
+
+it("plans no other job for a new one, and still starts each on time", async () => {
+  const bench = await startBoard(hourly);
+  const { voter } = bench.board;
+  const [order, model] = [voter.object("BoardJob default/water"), voter.object("Pod default/water:run")];
+  let count = 1;
+  async function countPlansForMore(more: number): Promise<number> {
+    const before = bench.countPlans();
+    for (const last = count + more; count < last; count += 1) {
+      const metadata = { name: `j${count}`, namespace: "default" };
+      const spec = { ...Object(order["spec"]), schedule: "0 3 1 7 *" };
+      voter.put(
+        { ...order, metadata: { ...metadata, uid: metadata.name }, spec },
+        { ...model, metadata: { ...metadata, name: `j${count}:run` } },
+      );
+    }
+    await bench.advanceUntil("all are planned", () => bench.handIn().jobs.length === count);
+    return bench.countPlans() - before;
+  }
+  await bench.advanceUntil("the first is planned", () => bench.report() !== undefined);
+  await countPlansForMore(40);
+  await countPlansForMore(1);
+  expect(await countPlansForMore(1)).toBeLessThan(5);
+  const nextMs = bench.summarize()?.find(({ name }) => name === "water")?.nextMs ?? 0;
+  bench.clock.advance(nextMs - bench.clock.nowMs());
+  await bench.whenRunning();
+  expect(bench.clock.nowMs() - nextMs).toBeLessThan(120_000);
 });

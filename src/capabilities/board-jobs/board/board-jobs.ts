@@ -3,11 +3,14 @@
 import type { ExtensionHost } from "#agent/extension.ts";
 import type { SliceView } from "#agent/slice/slice-view.ts";
 import type { RunHolds } from "#capabilities/volumes/contract/run-holds.ts";
+import { msUntilNextInterval } from "#lib/clock.ts";
 import type { Fault } from "#lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "#lib/parts/part-loop.ts";
 import type { BoardJobSummary } from "#protocol/board-job-summary.ts";
-import { sliceKey } from "#protocol/board-link.ts";
+import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
+import type { JobReport } from "../contract/run.ts";
 import { type SliceOrder, sliceOrderKind, sliceOrderSchema } from "../contract/slice-order.ts";
+import { findConcernedJobs } from "./concerned-jobs.ts";
 import { type BoardTime, JobRunner, nameJob, type RunnerContext } from "./job-runner.ts";
 import { succeedRecord } from "./record.ts";
 import { ReportBook } from "./report-book.ts";
@@ -47,12 +50,17 @@ export class BoardJobs {
   readonly #loop: PartLoop;
   /** By the uids of their jobs. */
   readonly #runners = new Map<string, JobRunner>();
+  /** When each runner must plan again, in monotonic time. One without an entry is due now. */
+  readonly #dueAtMs = new Map<string, number>();
+  /** The runners' reports at their last plans. */
+  readonly #reports = new Map<string, JobReport>();
+  /** The slice at the last round. */
+  #objects: readonly SliceObject[] = [];
   #hasEngine = false;
 
   constructor(host: ExtensionHost, options: BoardJobsOptions, saved: ReadonlyMap<string, SavedJob>) {
     const { clock, random } = host.board;
     const process = random.below(2 ** 32).toString(16);
-    const wake = () => this.wake();
     this.reports = new ReportBook(process);
     this.#options = options;
     this.#context = {
@@ -61,7 +69,7 @@ export class BoardJobs {
       holds: options.holds,
       process,
       processStartMs: clock.monotonicMs(),
-      wake,
+      wake: (uid) => this.#wakeRunner(uid),
     };
     this.#loop = new PartLoop({ name: "board-jobs", failure, reconcile: () => this.#reconcile() }, host.board);
     for (const [uid, job] of saved) this.#runners.set(uid, new JobRunner(uid, job, this.#context));
@@ -90,8 +98,20 @@ export class BoardJobs {
     this.wake();
   }
 
+  /** Plans all jobs again. */
   wake(): void {
+    this.#dueAtMs.clear();
+    this.sliceChanged();
+  }
+
+  /** Plans only the jobs that the change concerns. */
+  sliceChanged(): void {
     if (this.#hasEngine) this.#loop.wake();
+  }
+
+  #wakeRunner(uid: string): void {
+    this.#dueAtMs.delete(uid);
+    this.sliceChanged();
   }
 
   async stop(): Promise<void> {
@@ -100,17 +120,21 @@ export class BoardJobs {
   }
 
   async #reconcile(): Promise<Outcome> {
-    const listed = this.#context.host.board.desired.slice.value.view.list(sliceOrderSchema, sliceOrderKind);
-    const orders = new Map(listed.map((order) => [order.metadata.uid, order]));
+    const { clock, desired } = this.#context.host.board;
+    const { objects, view } = desired.slice.value;
+    const orders = new Map(view.list(sliceOrderSchema, sliceOrderKind).map((order) => [order.metadata.uid, order]));
+    const isConcerned = findConcernedJobs(this.#objects, objects);
+    this.#objects = objects;
     for (const [uid, order] of orders)
       if (!this.#runners.has(uid)) this.#runners.set(uid, new JobRunner(uid, this.#inherit(order), this.#context));
-    let againMs = orders.size === 0 ? undefined : sleepMsMax;
     for (const [uid, runner] of this.#runners) {
-      const dueMs = await runner.reconcile(orders.get(uid));
-      if (againMs !== undefined) againMs = Math.min(againMs, Math.max(sleepMsMin, dueMs));
+      const order = orders.get(uid);
+      const isResting = order !== undefined && this.#reports.has(uid) && runner.isResting && !isConcerned(order);
+      if (!isResting || (this.#dueAtMs.get(uid) ?? 0) <= clock.monotonicMs()) await this.#plan(uid, runner, order);
     }
-    const reports = Array.from(this.#runners).flatMap(([uid, { report }]) => (report ? [[uid, report] as const] : []));
-    this.reports.update(new Map(reports));
+    const firstDueMs = Math.min(...orders.keys().map((uid) => this.#dueAtMs.get(uid) ?? 0));
+    const againMs = orders.size === 0 ? undefined : Math.max(sleepMsMin, firstDueMs - clock.monotonicMs());
+    this.reports.update(this.#reports);
     this.#options.onMark(this.reports.mark);
     await this.#forgetFormerJobs(orders);
     // This does not throw, because the other jobs must start on time.
@@ -120,10 +144,25 @@ export class BoardJobs {
     return { faults, againMs: Math.min(againMs ?? retryMs, retryMs) };
   }
 
+  async #plan(uid: string, runner: JobRunner, order: SliceOrder | undefined): Promise<void> {
+    const { clock } = this.#context.host.board;
+    const startMs = clock.monotonicMs();
+    // Jobs without a near run share one wake-up.
+    const latestMs = startMs + msUntilNextInterval(clock, sleepMsMax);
+    this.#dueAtMs.set(uid, latestMs);
+    const dueMs = await runner.reconcile(order);
+    // A wake-up meanwhile has removed the entry.
+    if (this.#dueAtMs.has(uid)) this.#dueAtMs.set(uid, Math.min(latestMs, startMs + dueMs));
+    const { report } = runner;
+    if (report === undefined) this.#reports.delete(uid);
+    else this.#reports.set(uid, report);
+  }
+
   /** A job that was deleted and made again while the board was away must not make up a run that the former has made. */
   #inherit({ metadata, spec }: SliceOrder): SavedJob | undefined {
+    const name = nameJob(metadata);
     const [former] = this.runners
-      .filter(({ record }) => spec.schedule !== undefined && record.job === nameJob(metadata))
+      .filter(({ record }) => spec.schedule !== undefined && record.job === name)
       .sort((one, other) => other.lastSeenMs - one.lastSeenMs);
     return former && { record: succeedRecord(former.record) };
   }
@@ -137,6 +176,9 @@ export class BoardJobs {
     if (uids.length === 0) return;
     const keys = uids.map((uid) => sliceKey(toSavedObject(uid)));
     await this.#context.host.board.sliceStore.changeSaved([], keys);
-    for (const uid of uids) this.#runners.delete(uid);
+    for (const uid of uids) {
+      this.#runners.delete(uid);
+      this.#dueAtMs.delete(uid);
+    }
   }
 }

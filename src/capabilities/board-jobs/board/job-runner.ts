@@ -35,7 +35,7 @@ export interface RunnerContext {
   /** Tells this process from earlier ones. */
   readonly process: string;
   readonly processStartMs: number;
-  readonly wake: () => void;
+  readonly wake: (jobUid: string) => void;
 }
 
 export function nameJob({ namespace, name }: SliceOrder["metadata"]): string {
@@ -68,7 +68,7 @@ export class JobRunner {
     const quiet = { ...agent, report, events: new EventRecorder(agent.node, agent.clock, report) };
     this.#uid = uid;
     this.#context = context;
-    this.#images = new JobImages(quiet, context.wake);
+    this.#images = new JobImages(quiet, () => context.wake(uid));
     this.podContext = { ...quiet, savedImage: this.#images.findFetched };
     this.#saved = saved;
     this.#record = saved?.record ?? emptyRecord;
@@ -91,6 +91,11 @@ export class JobRunner {
   /** Why the last call of `reconcile` has failed, as with a full disk. */
   get fault(): string | undefined {
     return this.#fault;
+  }
+
+  /** Whether the job has neither a run nor a fault. */
+  get isResting(): boolean {
+    return this.#current === undefined && this.#fault === undefined;
   }
 
   get record(): JobRecord {
@@ -117,7 +122,7 @@ export class JobRunner {
   podSeen(status: PodStatus): void {
     if (status === this.#status) return;
     this.#status = status;
-    this.#context.wake();
+    this.#context.wake(this.#uid);
   }
 
   /** Throws `StepError` while the run's data is held. */

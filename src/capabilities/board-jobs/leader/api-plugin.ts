@@ -5,12 +5,20 @@ import { clusterRole, readVerbs, rule, writeVerbs } from "#apiserver/authorizati
 import { runsSubresource } from "../contract/run-table.ts";
 import { checkJobPod, protectStatus, warnOfUnheardBoards, warnOfUnheardNamespace } from "./admission.ts";
 import { hintAtBoardJobs } from "./cron-job-hint.ts";
+import { limitJobs } from "./limit-jobs.ts";
 import { refuseUnknownClaims } from "./refuse-unknown-claims.ts";
 
 export const boardJobsApiPlugin: ApiPlugin = {
   admission: {
     authorize: [protectStatus],
-    validate: [refuseUnknownClaims, checkJobPod, warnOfUnheardBoards, warnOfUnheardNamespace, hintAtBoardJobs],
+    validate: [
+      limitJobs,
+      refuseUnknownClaims,
+      checkJobPod,
+      warnOfUnheardBoards,
+      warnOfUnheardNamespace,
+      hintAtBoardJobs,
+    ],
   },
   clusterRoles: [
     // As for a Job, whose pods' logs `view` may read. No role may write the status, which has the admitted pod.

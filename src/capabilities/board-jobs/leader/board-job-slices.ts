@@ -4,6 +4,7 @@ import { configMapResource } from "#api/kinds/config-map.ts";
 import { namespaceResource } from "#api/kinds/namespace.ts";
 import { networkPolicyResource } from "#api/kinds/networking/network-policy.ts";
 import { persistentVolumeClaimResource } from "#api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "#api/kinds/pod.ts";
 import { secretResource } from "#api/kinds/secret.ts";
 import { serviceResource } from "#api/kinds/service.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
@@ -18,6 +19,7 @@ import type { Change } from "#client/informer.ts";
 import { indexByNamespace } from "#controllers/indexes.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { memoize } from "#lib/memoize.ts";
+import { sameJson } from "#lib/same-json.ts";
 import type { SliceObject } from "#protocol/board-link.ts";
 import { type BoardJob, boardJobResource } from "../contract/board-job.ts";
 import { listOrderedBoards } from "../contract/board-job-status.ts";
@@ -25,6 +27,13 @@ import { modelPodOf, type SliceOrder, sliceOrderKind, withOwnClaims } from "../c
 
 const byBoard = ({ metadata, status }: BoardJob): readonly string[] =>
   metadata.deletionTimestamp === undefined ? listOrderedBoards(status) : [];
+
+const listOrderFacts = (job: BoardJob) => [
+  job.metadata.uid,
+  job.status.order,
+  job.status.stages,
+  byBoard(job).toSorted(),
+];
 
 const byOwnBoard = (claim: ApiObject): readonly string[] => [ownBoardOf(claim) ?? []].flat();
 
@@ -44,7 +53,11 @@ export const boardJobSlices: SliceExtension = ({ informers, touch }) => {
     };
     touchBoardsOf(jobsIn.get(change.object.metadata.namespace ?? "").filter(isUser));
   };
-  jobs.onChange((change) => touchBoardsOf(oldAndNewObjects(change)));
+  jobs.onChange((change) => {
+    // Most writes only note the boards' states.
+    if (change.type === "updated" && sameJson(listOrderFacts(change.old), listOrderFacts(change.object))) return;
+    touchBoardsOf(oldAndNewObjects(change));
+  });
   claims.onChange((change) => touch(oldAndNewObjects(change).flatMap(byOwnBoard).filter(hasJobs)));
   informers.for(configMapResource).onChange(touchUsers);
   informers.for(secretResource).onChange(touchUsers);
@@ -61,10 +74,14 @@ export const boardJobSlices: SliceExtension = ({ informers, touch }) => {
     podsHeldReady: (board) =>
       jobsOn
         .get(board)
-        .flatMap((job) => modelPodOf(job) ?? [])
-        .map((model) => withOwnClaims(model, board)),
+        .map(modelPodOf)
+        .filter((model) => model !== undefined)
+        .map((model) => modelForBoard(model, board)),
     objectsFor: (board) => [
-      ...jobsOn.get(board).flatMap((job) => orderForBoard(job, board)),
+      ...jobsOn
+        .get(board)
+        .map((job) => orderForBoard(job, board))
+        .filter((order) => order !== undefined),
       // A run must hear of a hold also if it mounts the claim by a path, or by an earlier template.
       ...(hasJobs(board) ? claimsOn.get(board).map(fullObjectForBoard) : []),
     ],
@@ -75,11 +92,26 @@ const listReleasedBoards = memoize(
   ({ status: { stages } }: BoardJob) => stages && new Set(stages.flatMap(({ boards }) => boards)),
 );
 
-function orderForBoard(job: BoardJob, board: string): readonly SliceObject[] {
-  if (job.status.order === undefined) return [];
+/** Each change of a slice lists all its jobs, so both forms of an order are made once. */
+const buildOrders = memoize((job: BoardJob) => ({ released: buildOrder(job, false), held: buildOrder(job, true) }));
+
+function orderForBoard(job: BoardJob, board: string): SliceObject | undefined {
+  return buildOrders(job)[listReleasedBoards(job)?.has(board) === false ? "held" : "released"];
+}
+
+function buildOrder(job: BoardJob, isHeld: boolean): SliceObject | undefined {
+  if (job.status.order === undefined) return undefined;
   const { name, namespace = "", uid = "" } = job.metadata;
   const { template: _, ...order } = job.status.order;
-  const spec: SliceOrder["spec"] = { ...order, ...(listReleasedBoards(job)?.has(board) === false && { isHeld: true }) };
+  const spec: SliceOrder["spec"] = { ...order, ...(isHeld && { isHeld }) };
   const metadata = { name, namespace, uid, resourceVersion: contentVersion([uid, spec]) };
-  return [{ apiVersion: job.apiVersion, kind: sliceOrderKind, metadata, spec }];
+  return { apiVersion: job.apiVersion, kind: sliceOrderKind, metadata, spec };
+}
+
+/** A slice hashes each pod that it has not seen before. */
+const findOwnModels = memoize((_: Pod) => new Map<string, Pod>());
+
+function modelForBoard(model: Pod, board: string): Pod {
+  if (model.spec.volumes === undefined) return model;
+  return findOwnModels(model).getOrInsertComputed(board, () => withOwnClaims(model, board));
 }

@@ -9,12 +9,13 @@ import type { BoardStreams } from "#protocol/board-stream.ts";
 import { type ChangedReport, handedReportsSchema } from "../contract/handed-reports.ts";
 import { type JobReport, reportedRunsMax } from "../contract/run.ts";
 import { type HeldReports, withoutLogs } from "../contract/run-table.ts";
+import { fleetJobsMax } from "./limit-jobs.ts";
 
 /** All boards may end a run in the same second, and logs and commands need streams too. */
 const questionsAtOnceMax = 16;
 const answerMsMax = 30_000;
 /** What a voter holds of one board, whose answers would otherwise add up. */
-const jobsMax = 1_000;
+const jobsMax = fleetJobsMax;
 const allLogsLengthMax = 1_000_000;
 
 interface BoardReports {
