@@ -121,7 +121,10 @@ it("fails if the update is undone, and names the command that shows only the fai
     const { out, err: said } = await brambleCommand(line, { actions: { connect } });
     return [said, ...new Set(out.match(/(?<=I am )\w+/g))];
   };
-  expect(await listImages(command)).toEqual([expect.stringMatching(/^Revision 2 of application\/shop: /), "unready"]);
-  expect(await listImages(`${command} --revision 1`)).toEqual(["Revision 1 of application/shop\n", "till"]);
+  expect(await listImages(command)).toEqual([
+    expect.stringMatching(/^application\/shop: revision 2 failed on b1/),
+    "unready",
+  ]);
+  expect(await listImages(`${command} --revision 1`)).toEqual(["application/shop: revision 1\n", "till"]);
   expect(await listImages(`${command} --revision 9`)).toEqual([expect.stringContaining("has no revision 9")]);
 });

@@ -31,7 +31,12 @@ export async function* readLogPart(
   const startedMs = clock.monotonicMs();
   for (const searched of searchedLines) {
     const count = Math.min(searched, tailLines);
-    const last = { ...options, timestamps: true, sinceMs: undefined, tailLines: Number.isFinite(count) ? count : undefined };
+    const last = {
+      ...options,
+      timestamps: true,
+      sinceMs: undefined,
+      tailLines: Number.isFinite(count) ? count : undefined,
+    };
     const datesMs: number[] = [];
     for await (const pieces of splitAtLines(read({ ...last, follow: false })))
       for (const { dateMs } of pieces) if (dateMs !== undefined) datesMs.push(dateMs);
@@ -43,6 +48,7 @@ export async function* readLogPart(
     if (start === 0 && !isWhole) continue;
     const place = {
       before: new Set(datesMs.slice(0, start)),
+      beforeMax: start,
       count: untilAgeMs === undefined ? Number.POSITIVE_INFINITY : countOlder(untilAgeMs) - start,
       // The log may have grown, so a read of its last lines has to begin with one that is not wanted.
       mustOverlap: start > 0 && count < tailLines,
@@ -55,12 +61,17 @@ export async function* readLogPart(
 /** The index of the line with this timestamp, or of the first of several; 0 if there is none. */
 function findLine(datesMs: readonly number[], line: string): number {
   const wantedMs = parseTimestamp(`${line} `)?.dateMs;
-  return Math.max(0, datesMs.findLastIndex((dateMs, index) => dateMs === wantedMs && datesMs[index - 1] !== wantedMs));
+  return Math.max(
+    0,
+    datesMs.findLastIndex((dateMs, index) => dateMs === wantedMs && datesMs[index - 1] !== wantedMs),
+  );
 }
 
 interface Place {
   /** The dates of the lines before the part. */
   readonly before: ReadonlySet<number>;
+  /** A clock that has gone back may repeat one of them. */
+  readonly beforeMax: number;
   readonly count: number;
   readonly mustOverlap: boolean;
 }
@@ -68,11 +79,15 @@ interface Place {
 /** Returns false, without a line, if the overlap is missing. */
 async function* sendLines(chunks: Chunks, place: Place, hasTimestamps: boolean): AsyncGenerator<Uint8Array, boolean> {
   let { mustOverlap } = place;
+  let skipped = 0;
   let begun = 0;
   for await (const pieces of splitAtLines(chunks)) {
     let wanted = "";
     for (const { dateMs, stamp, text } of pieces) {
-      if (dateMs !== undefined && (begun > 0 || !place.before.has(dateMs))) begun += 1;
+      if (dateMs !== undefined) {
+        if (begun === 0 && skipped < place.beforeMax && place.before.has(dateMs)) skipped += 1;
+        else begun += 1;
+      }
       if (mustOverlap && begun > 0) return false;
       mustOverlap = false;
       if (begun > 0 && begun <= place.count) wanted += hasTimestamps ? stamp + text : text;

@@ -42,15 +42,15 @@ export async function printFailedLogs(rollouts: readonly NamedRollout[], flags: 
 
 async function printRevisionLogs(rollout: NamedRollout, given: FailedLogsFlags) {
   const { session, target, shown } = rollout;
-  const workload = parsePlainObject(await session.request({ method: "GET", path: session.pathOf(target) }));
-  const { revisions } = await readStoredRevisions(session.request, workload);
-  const status = await readRolloutStatus(session.request, workload);
+  const workload = parsePlainObject(await session.quietRequest({ method: "GET", path: session.pathOf(target) }));
+  const { revisions } = await readStoredRevisions(session.quietRequest, workload);
+  const status = await readRolloutStatus(session.quietRequest, workload);
   // A command that has seen a crash may be quicker than the fleet's verdict.
   const likely = status && isUnproven(status) ? revisions.at(-1) : findGivenUp(revisions);
   const number = given.revision ?? (status && findMainFailure(status)?.revision) ?? likely?.revision;
   const revision = revisions.find((each) => [each.revision, ...each.earlierNumbers].some((own) => own === number));
   if (revision === undefined) return "noRevision";
-  session.io.err(`Revision ${number} of ${shown}${revision.failure ? `: ${toOneLine(revision.failure)}` : ""}\n`);
+  session.io.err(`${shown}: ${toOneLine(revision.failure ?? `revision ${number}`)}\n`);
   const boards = await findLogBoards(session, given);
   const flags = {
     onBoards: () => true,
@@ -87,7 +87,7 @@ async function listTemplates(
   { revision, uid, podLabels }: WorkloadRevision,
 ): Promise<readonly Template[]> {
   if (isProjectTarget(target)) {
-    const { revisions } = await createProjectReader(session.request)(workload);
+    const { revisions } = await createProjectReader(session.quietRequest)(workload);
     const own = revisions.find(({ number }) => number === revision);
     if (own === undefined) return [];
     const { changed, added } = compareServices(findReplacedRevision(revisions, own), own);
@@ -98,7 +98,7 @@ async function listTemplates(
   const word = `${target.kind.singular}/${target.name}`;
   if (target.kind.plural !== "deployments") return [{ word, versions: podLabels }];
   const path = apiPath({ resource: "replicasets", namespace: workload.metadata.namespace });
-  const set = parsePlainList(await session.request({ method: "GET", path })).items.find(
+  const set = parsePlainList(await session.quietRequest({ method: "GET", path })).items.find(
     (each) => each.metadata.uid === uid,
   );
   return [{ word, versions: [set?.metadata.labels?.[templateHashLabel] ?? []].flat() }];
