@@ -7,7 +7,7 @@ import { z } from "zod";
 import type { Pod } from "#api/kinds/pod.ts";
 import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import type { BoardService } from "#api/services/board-service.ts";
-import { boardCopy, projectVersionLabel } from "#capabilities/rollouts/contract/projects/membership.ts";
+import { copyMark, projectVersionLabel } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { hashName } from "#lib/hash-name.ts";
 import { memoize } from "#lib/memoize.ts";
 import type { Annotated } from "./annotations.ts";
@@ -69,7 +69,7 @@ export function readOwnCopies(pods: Iterable<Pod>): OwnCopies {
   const entries = Array.from(pods).flatMap((pod) => {
     const { namespace, labels = {} } = pod.metadata;
     const version = labels[projectVersionLabel];
-    const services = boardCopy.read(pod).value?.services;
+    const services = copyMark.read(pod).value?.services;
     return version && services ? [[`${namespace}/${labels[appNameLabel]}`, { version, services }] as const] : [];
   });
   return new Map(entries);

@@ -4,7 +4,7 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
 import { serviceOfPod } from "../contract/projects/board-copies.ts";
-import { boardCopy, podProjectLabel } from "../contract/projects/membership.ts";
+import { copyMark, podProjectLabel } from "../contract/projects/membership.ts";
 import type { SavedSet, Sets } from "./saved-sets.ts";
 
 export interface Group {
@@ -67,11 +67,11 @@ export function isSameVersion(one: Pod, other: Pod): boolean {
 export function isChanged(pod: Pod, saved: readonly SavedSet[]): boolean {
   const own = findSaved(saved, serviceOfPod(pod));
   if (own !== undefined) return !isSameVersion(pod, own.good.pod);
-  return saved.some(({ good }) => boardCopy.read(good.pod).value !== undefined);
+  return saved.some(({ good }) => copyMark.read(good.pod).value !== undefined);
 }
 
 /** Lists the services that belong beside these pods, and have none. In the middle of a turn, those of both revisions count. */
 export function listAbsentServices(pods: readonly Pod[]): string[] {
-  const listed = new Set(pods.flatMap((pod) => boardCopy.read(pod).value?.services ?? []));
+  const listed = new Set(pods.flatMap((pod) => copyMark.read(pod).value?.services ?? []));
   return [...listed.difference(new Set(pods.map(serviceOfPod)))];
 }

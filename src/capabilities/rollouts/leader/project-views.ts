@@ -12,8 +12,8 @@ import type { Described } from "#telemetry/applications.ts";
 import { daemonSetTelemetry, type FleetBoards, isStoppedSet, type TargetBoards } from "#telemetry/topics/daemon-set.ts";
 import { imagesOf } from "#telemetry/topics/workload.ts";
 import { compareServices, findReplacedRevision } from "../contract/history/project-history.ts";
-import type { BoardCopy } from "../contract/projects/board-copies.ts";
-import { boardCopy } from "../contract/projects/membership.ts";
+import type { ProjectCopy } from "../contract/projects/board-copies.ts";
+import { copyMark } from "../contract/projects/membership.ts";
 import type { Project } from "../contract/projects/project.ts";
 import { listGlobalServices, type ProjectRevision } from "../contract/projects/revisions.ts";
 
@@ -24,7 +24,7 @@ export interface ProjectView extends FleetBoards {
   /** The one to show for a version comes first. */
   readonly revisions: readonly ProjectRevision[];
   readonly members: readonly { readonly set: DaemonSet; readonly pods: readonly Pod[] }[];
-  readonly copies: readonly BoardCopy[];
+  readonly copies: readonly ProjectCopy[];
   readonly steps: TargetBoards;
 }
 
@@ -57,7 +57,7 @@ export function listMemberSteps(
   const { name } = member.metadata;
   const pins = readBoardPins(set);
   const having = new Set(
-    copies.flatMap((copy) => (boardCopy.read(copy).value?.services.includes(name) ? (copy.spec.nodeName ?? []) : [])),
+    copies.flatMap((copy) => (copyMark.read(copy).value?.services.includes(name) ? (copy.spec.nodeName ?? []) : [])),
   );
   const placed = new Set(nodes.flatMap((node) => (decidePlacement(member, node) === "run" ? node.metadata.name : [])));
   const isWanted = (board: string) => {

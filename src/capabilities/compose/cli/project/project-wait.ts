@@ -18,7 +18,7 @@ import {
 } from "#capabilities/rollouts/contract/history/read-history.ts";
 import type { LeftBehind } from "#capabilities/rollouts/contract/left-behind.ts";
 import { partsOf, serviceOfPod } from "#capabilities/rollouts/contract/projects/board-copies.ts";
-import { boardCopy } from "#capabilities/rollouts/contract/projects/membership.ts";
+import { copyMark } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { isUnproven } from "#capabilities/rollouts/contract/rollout-state.ts";
 import type { ObjectSession } from "#cli/objects/object-session.ts";
 import type { PlainObject } from "#cli/objects/plain-object.ts";
@@ -109,7 +109,7 @@ export async function createProjectWait(
 
 /** An unchanged service may crash while its siblings are replaced. */
 function isCrashing(pod: Pod): boolean {
-  const isUnchanged = boardCopy.read(pod).value?.joined !== undefined;
+  const isUnchanged = copyMark.read(pod).value?.joined !== undefined;
   return !isUnchanged && !isTerminating(pod) && podStatusText(pod) === "CrashLoopBackOff";
 }
 

@@ -13,14 +13,14 @@ import { stopRequest } from "../not-now.ts";
 import { evenIfBusyAnnotation, hasStopQuestion } from "../not-now-names.ts";
 import { trialAnnotation } from "../trial.ts";
 import { summarizeStatus } from "./copy-status.ts";
-import { boardCopy, projectVersionLabel, turnOrder } from "./membership.ts";
+import { copyMark, projectVersionLabel, turnOrder } from "./membership.ts";
 import type { Project } from "./project.ts";
 
 /**
  * It has the name, uid and annotations of its *speaker*: the one pod through which the leader announces the next version
  * and asks for a stop, and the board answers for all.
  */
-export interface BoardCopy extends Pod {
+export interface ProjectCopy extends Pod {
   readonly parts: readonly Pod[];
 }
 
@@ -42,11 +42,11 @@ export function projectVersionOf({ metadata }: Pod): string | undefined {
 
 /** The pods for which this one stands: those of a copy, or else itself. */
 export function partsOf(pod: Pod): readonly Pod[] {
-  return (pod as Partial<BoardCopy>).parts ?? [pod];
+  return (pod as Partial<ProjectCopy>).parts ?? [pod];
 }
 
 /** `pods` are those of the Project's DaemonSets. A board whose turn has ended all its old pods has no copy. */
-export function listBoardCopies(pods: readonly Pod[], broken: BrokenServices = new Map()): BoardCopy[] {
+export function listBoardCopies(pods: readonly Pod[], broken: BrokenServices = new Map()): ProjectCopy[] {
   return Array.from(Map.groupBy(pods, boardOfPod)).flatMap(
     ([board = "", own]) => findCopy(own, broken.get(board)) ?? [],
   );
@@ -55,13 +55,13 @@ export function listBoardCopies(pods: readonly Pod[], broken: BrokenServices = n
 interface Remembered {
   readonly parts: readonly Pod[];
   readonly broken: string;
-  readonly copy: BoardCopy | undefined;
+  readonly copy: ProjectCopy | undefined;
 }
 
 /** By the first of the pods. Each plan of a rollout asks for all boards, of which few have changed. */
 const remembered = new WeakMap<Pod, Remembered>();
 
-function findCopy(parts: readonly Pod[], broken: readonly string[] = []): BoardCopy | undefined {
+function findCopy(parts: readonly Pod[], broken: readonly string[] = []): ProjectCopy | undefined {
   const [first] = parts;
   if (first === undefined) return undefined;
   const known = remembered.get(first);
@@ -79,7 +79,7 @@ export function findTurn(parts: readonly Pod[]): { readonly holder: Pod; readonl
   return holder && { holder, ending: parts.filter(({ metadata }) => ends?.includes(metadata.uid ?? "")) };
 }
 
-function buildCopy(parts: readonly Pod[], broken: readonly string[]): BoardCopy | undefined {
+function buildCopy(parts: readonly Pod[], broken: readonly string[]): ProjectCopy | undefined {
   const turn = findTurn(parts);
   if (turn?.ending.length === 0) return undefined;
   const staying = parts.filter((pod) => !isTerminating(pod));
@@ -95,7 +95,7 @@ function buildCopy(parts: readonly Pod[], broken: readonly string[]): BoardCopy 
   );
   const trials = new Set(present.map(({ metadata }) => metadata.annotations?.[trialAnnotation]));
   const [trial] = trials.size > 1 ? ["mixed"] : trials;
-  const times = present.flatMap((pod) => boardCopy.read(pod).value?.joined?.at ?? pod.metadata.creationTimestamp ?? []);
+  const times = present.flatMap((pod) => copyMark.read(pod).value?.joined?.at ?? pod.metadata.creationTimestamp ?? []);
   const creationTimestamp = times.toSorted().at(-1);
   const deleted = isLeaving ? parts.find(isTerminating)?.metadata : undefined;
   const bound = present.find(({ spec }) => spec.nodeName !== undefined) ?? speaker;

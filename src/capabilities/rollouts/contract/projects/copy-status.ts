@@ -11,7 +11,7 @@ import { dependencyWaitReason, failureReasons, isUnreported } from "#api/rules/p
 import { nextVersionCondition } from "../next-version.ts";
 import { mayStopCondition, passedTurnCondition } from "../not-now-names.ts";
 import { wentBackReason } from "../trial.ts";
-import { boardCopy } from "./membership.ts";
+import { copyMark } from "./membership.ts";
 
 /** An unchanged service may crash while its siblings are replaced, and for this long after they are ready. */
 const recoveryMs = 10_000;
@@ -37,11 +37,11 @@ export function summarizeStatus(pods: readonly Pod[], speaker: Pod, facts: CopyF
 function findWorstStatus(pods: readonly Pod[], speaker: Pod, { broken, isLeaving }: CopyFacts): PodStatus {
   if (pods.every(isPodFinished) || pods.every(isUnreported)) return (pods.find(isUnschedulable) ?? speaker).status;
   const byService = new Map(pods.map((pod) => [controllerOf(pod)?.name ?? "", pod]));
-  const services = (!isLeaving && boardCopy.read(speaker).value?.services) || [...byService.keys()];
+  const services = (!isLeaving && copyMark.read(speaker).value?.services) || [...byService.keys()];
   const working = services.filter((name) => !broken.includes(name));
   const counted = working.length > 0 ? working : services;
   const reported = counted.flatMap((name) => byService.get(name) ?? []);
-  const changed = reported.filter((pod) => boardCopy.read(pod).value?.joined === undefined);
+  const changed = reported.filter((pod) => copyMark.read(pod).value?.joined === undefined);
   const boots = Math.max(0, ...changed.map(boardRestartsOf));
   const statuses = counted.map((name) => {
     const pod = byService.get(name);
@@ -106,7 +106,7 @@ export function countCrashes(pod: Pod): number {
  * So the earlier crashes of an unchanged service say nothing against the revision.
  */
 export function withOwnCrashes(pod: Pod, boots: number, changed: readonly Pod[]): PodStatus {
-  const joined = boardCopy.read(pod).value?.joined;
+  const joined = copyMark.read(pod).value?.joined;
   const ownBoots = boardRestartsOf(pod);
   if (joined === undefined && ownBoots === boots) return pod.status;
   const isExcused = ({ state, lastState }: ContainerStatus) => {

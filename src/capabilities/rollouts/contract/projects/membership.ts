@@ -34,10 +34,10 @@ export const podProjectLabel = "bramble.io/project";
 export const projectVersionLabel = "bramble.io/project-version";
 
 /** Set by the fleet on a pod of a global service: the services of its board's revision, and when it joined that one. */
-const boardCopyAnnotation = "bramble.io/board-copy";
+const copyMarkAnnotation = "bramble.io/board-copy";
 
-export const boardCopy = defineJsonAnnotation(
-  boardCopyAnnotation,
+export const copyMark = defineJsonAnnotation(
+  copyMarkAnnotation,
   z.object({
     /** The names of the DaemonSets that have a pod on this board in this version. */
     services: z.array(z.string()),

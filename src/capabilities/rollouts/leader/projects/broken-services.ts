@@ -7,7 +7,7 @@ import type { DaemonSetPlan } from "#controllers/daemon-set/plan.ts";
 import { shortestWaitMs } from "#controllers/earliest.ts";
 import { type BrokenServices, partsOf, serviceOfPod } from "../../contract/projects/board-copies.ts";
 import { countCrashes } from "../../contract/projects/copy-status.ts";
-import { boardCopy } from "../../contract/projects/membership.ts";
+import { copyMark } from "../../contract/projects/membership.ts";
 import type { Project } from "../../contract/projects/project.ts";
 
 export interface BrokenServicesPlan {
@@ -35,7 +35,7 @@ export function planBrokenServices(
         .filter(isPodActive)
         .map((pod) => [serviceOfPod(pod), pod]),
     );
-    const all = boardCopy.read(copy).value?.services ?? [...pods.keys()];
+    const all = copyMark.read(copy).value?.services ?? [...pods.keys()];
     const services = all.filter((name) => {
       const pod = pods.get(name);
       if (!isBroken && !known.includes(name)) return false;

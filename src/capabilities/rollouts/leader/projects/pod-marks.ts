@@ -10,7 +10,7 @@ import { stopRequest } from "../../contract/not-now.ts";
 import { evenIfBusyAnnotation } from "../../contract/not-now-names.ts";
 import { projectVersionOf, serviceOfPod } from "../../contract/projects/board-copies.ts";
 import { countCrashes } from "../../contract/projects/copy-status.ts";
-import { boardCopy, podProjectLabel, projectVersionLabel, turnOrder } from "../../contract/projects/membership.ts";
+import { copyMark, podProjectLabel, projectVersionLabel, turnOrder } from "../../contract/projects/membership.ts";
 import { type Trial, trialOrder } from "../../contract/trial.ts";
 import type { CopyChanges } from "./plan-board.ts";
 import type { ServiceTarget } from "./project-group.ts";
@@ -37,7 +37,7 @@ export function buildServicePod(marks: CopyMarks, { set, hash, lifecycle }: Serv
   const added = Object.entries({
     ...listFirstMarks(marks),
     [lifecycleKey]: lifecycle,
-    [boardCopy.key]: boardCopy.text({ services: marks.services.map((service) => service.name) }),
+    [copyMark.key]: copyMark.text({ services: marks.services.map((service) => service.name) }),
   }).flatMap(([key, text]) => (text === undefined ? [] : [[key, text]]));
   return {
     ...pod,
@@ -53,7 +53,7 @@ interface MarksPatch {
 /** Returns the merge patch of a staying pod's metadata; undefined if it needs none. `now` is the time at which it joins. */
 export function planPodMarks(marks: CopyMarks, pod: Pod, endsTurn: boolean, now: string): MarksPatch | undefined {
   const joins = projectVersionOf(pod) !== marks.version;
-  const joined = joins ? { at: now, crashes: countCrashes(pod) } : boardCopy.read(pod).value?.joined;
+  const joined = joins ? { at: now, crashes: countCrashes(pod) } : copyMark.read(pod).value?.joined;
   const isAsked = stopRequest.read(pod).value?.cause === "template";
   const wanted: Record<string, string | undefined> = {
     ...(joins && listFirstMarks(marks)),
@@ -64,7 +64,7 @@ export function planPodMarks(marks: CopyMarks, pod: Pod, endsTurn: boolean, now:
       ...(isAsked && { [stopRequest.key]: undefined }),
     }),
     [lifecycleKey]: marks.services.find(({ name }) => name === serviceOfPod(pod))?.lifecycle,
-    [boardCopy.key]: boardCopy.text({ services: marks.services.map(({ name }) => name), joined }),
+    [copyMark.key]: copyMark.text({ services: marks.services.map(({ name }) => name), joined }),
   };
   const changed = Object.entries(wanted).filter(([key, text]) => pod.metadata.annotations?.[key] !== text);
   // A renamed project takes its pods along.
