@@ -4,6 +4,7 @@
  * Prints the story of each seed that breaks a rule, without the mishaps that do not matter, and exits with 1 if there was
  * any. `--stop` ends with the first, and `--whole` leaves the stories as long as they are. `--tell` prints every story,
  * and `--log` also the fleet's log. `--fault NAME` puts a fault of test/simulation/rollouts/known-faults.ts back first.
+ * Even seeds have a project, so `--from 2 --every 2` plays only those.
  */
 import { enableCompileCache } from "node:module";
 import { join } from "node:path";
@@ -24,6 +25,7 @@ const { values } = readArguments(import.meta.filename, 0, {
   fault: { type: "string" },
   stop: { type: "boolean", default: false },
   whole: { type: "boolean", default: false },
+  every: { type: "string", default: "1" },
   tell: { type: "boolean", default: false },
   log: { type: "boolean", default: false },
 });
@@ -58,7 +60,7 @@ const usedBefore = process.cpuUsage();
 const cpuSeconds = () => Object.values(process.cpuUsage(usedBefore)).reduce((sum, one) => sum + one) / 1e6;
 let count = 0;
 for (; count < Number(values.seeds) && !(values.stop && failed.length > 0); count += 1) {
-  const seed = Number(values.from) + count;
+  const seed = Number(values.from) + count * Number(values.every);
   const story = inventStory(seed);
   const isTold = values.tell === true || values.log === true;
   if (isTold) console.log(`\nSeed ${seed}:`);

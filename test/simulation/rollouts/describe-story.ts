@@ -1,21 +1,30 @@
 /** The words for a story's setting and steps. */
 import { unreachable } from "#lib/assert.ts";
-import type { BoardPlan, Deed, Release, Settings, Story } from "./story.ts";
+import type { BoardPlan, Deed, Release, Service, Settings, Story } from "./story.ts";
 
 export function describeSetting({ boards, settings, releases }: Story): readonly string[] {
   return [
     `${boards.length} boards${boards.flatMap((board) => describeBoard(board, settings)).join("")}.`,
-    `The DaemonSet: ${describeSettings(settings)}.`,
-    ...releases.slice(0, 1).map((release) => `It begins with ${describeRelease(release)}.`),
+    `The ${settings.project === undefined ? "DaemonSet" : "Project"}: ${describeSettings(settings)}.`,
+    ...releases.slice(0, 1).map((release) => `It begins with ${describeRelease(release, settings)}.`),
   ];
 }
 
-export function describeDeed({ releases }: Story, deed: Deed): string {
+export function describeDeed({ releases, settings }: Story, deed: Deed): string {
   switch (deed.type) {
     case "release":
-      return releases
-        .flatMap((each) => (each.number === deed.release ? `apply ${describeRelease(each)}` : []))
-        .join("");
+    case "interrupted apply": {
+      const [release] = releases.filter(({ number }) => number === deed.release);
+      return `${deed.type === "release" ? "apply" : "an interrupted apply of"} ${release && describeRelease(release, settings)}`;
+    }
+    case "group value":
+      return `the large shops get the value ${deed.value}`;
+    case "own value":
+      return `${deed.board} gets its own value ${deed.value}`;
+    case "cut in its turn":
+      return `${deed.board} will lose its link for ${deed.forMs / 1_000} s, after the first ${deed.after} of its turn`;
+    case "loses its pod":
+      return `${deed.board} ${deed.type}${deed.role === undefined ? "" : ` of the ${deed.role}`}`;
     case "power cut":
     case "pulled cable":
     case "uncertain clock":
@@ -26,7 +35,6 @@ export function describeDeed({ releases }: Story, deed: Deed): string {
     case "stays busy":
     case "is pinned":
     case "is replaced":
-    case "loses its pod":
       return `${deed.board} ${deed.type}`;
     case "new leader":
       return deed.type;
@@ -35,25 +43,39 @@ export function describeDeed({ releases }: Story, deed: Deed): string {
   }
 }
 
-function describeBoard({ name, defect, lacks, isCanary }: BoardPlan, { care }: Settings): readonly string[] {
+function describeBoard(board: BoardPlan, { care }: Settings): readonly string[] {
+  const { name, defect, brokenService, lacks, isCanary, isLarge } = board;
   return [
-    ...(defect === undefined ? [] : [`; ${name} is broken (${defect})`]),
+    ...(isLarge ? [`; ${name} is large`] : []),
+    ...(defect === undefined ? [] : [`; ${name}${brokenService ? `'s ${brokenService}` : ""} is broken (${defect})`]),
     ...(lacks === undefined ? [] : [`; ${name} lacks the ${lacks}`]),
     ...(isCanary && typeof care !== "string" && care.first === "canaries" ? [`; ${name} is a canary`] : []),
   ];
 }
 
-function describeSettings({ care, surges, pace, minReadySeconds, probe, startMs }: Settings): string {
+function describeSettings({ project, care, surges, pace, minReadySeconds, probe, startMs }: Settings): string {
   return [
     typeof care === "string" ? care : `policy ${JSON.stringify(care)}`,
     ...(pace === undefined ? [] : [`${surges ? "maxSurge" : "maxUnavailable"} ${pace}`]),
     `minReadySeconds ${minReadySeconds}`,
     probe === undefined ? "no probe" : `a ${probe} that passes after ${startMs / 1_000} s`,
+    ...(project?.waitsForDb ? ["the till waits for the db"] : []),
   ].join(", ");
 }
 
-function describeRelease({ number, changes, needs, flaw, only }: Release): string {
-  const quality =
-    flaw === undefined ? "good" : `${flaw} ${only === undefined ? "everywhere" : `on ${only.join(", ")}`}`;
-  return `release ${number} (${[quality, `new ${changes}`, ...needs.map((need) => `needs the ${need}`)].join("; ")})`;
+function describeRelease(release: Release, { project }: Settings): string {
+  const { number, changes, services, needs, culprit, flaw, only } = release;
+  const where = only === undefined ? "everywhere" : `on ${only.join(", ") || "no board"}`;
+  const listed = services.map((each) => `${describeService(each)}${each.isPartial ? " on large boards" : ""}`);
+  const facts = [
+    flaw === undefined ? "good" : `${project ? `${culprit} ` : ""}${flaw} ${where}`,
+    `new ${changes}`,
+    ...needs.map((need) => `needs the ${need}`),
+    ...(project ? [listed.join(", ")] : []),
+  ];
+  return `release ${number} (${facts.join("; ")})`;
+}
+
+export function describeService({ name, since }: Service): string {
+  return `${name}@${since}`;
 }

@@ -1,7 +1,7 @@
 /** Makes the story of a seed. */
-import { assert } from "#lib/assert.ts";
-import { type Random, seededRandom } from "#lib/random.ts";
+import { Dice } from "./dice.ts";
 import { zoneNames } from "./hours.ts";
+import { inventProject } from "./invent-project.ts";
 import {
   type BoardPlan,
   type Flaw,
@@ -9,6 +9,7 @@ import {
   lateFlaws,
   needs,
   type Release,
+  type Service,
   type Settings,
   type Step,
   type Story,
@@ -18,41 +19,15 @@ const secondMs = 1_000;
 /** By the last digit of the seed. Chance alone would bring these about too rarely. */
 const themes: Readonly<Record<number, "blackout" | "missing value">> = { 3: "blackout", 7: "missing value" };
 
-class Dice {
-  readonly #random: Random;
-
-  constructor(seed: number) {
-    this.#random = seededRandom(seed);
-  }
-
-  chance(share: number): boolean {
-    return this.#random.next() < share;
-  }
-
-  between(least: number, most: number): number {
-    return least + this.#random.below(most + 1 - least);
-  }
-
-  pick<const T>(choices: readonly T[]): T {
-    assert(choices.length > 0, "there is something to choose from");
-    return choices[this.#random.below(choices.length)] as T;
-  }
-
-  some<T>(choices: readonly T[], count: number): T[] {
-    const left = [...choices];
-    return Array.from({ length: Math.min(count, left.length) }).flatMap(() =>
-      left.splice(this.#random.below(left.length), 1),
-    );
-  }
-}
-
+/** An odd seed has a single DaemonSet. An even one begins with such a story, and makes a project of it. */
 export function inventStory(seed: number): Story {
   const dice = new Dice(seed);
+  const isProject = seed % 2 === 0;
   const theme = themes[seed % 10];
   const boards = inventBoards(dice, countBoards(dice, seed)).map((board, index) =>
     theme === "missing value" && index === 1 ? { ...board, defect: undefined, lacks: "value" as const } : board,
   );
-  const settings = inventSettings(dice, boards.length);
+  const settings = inventSettings(dice, boards.length, isProject);
   const releases = inventReleases(dice, boards, settings);
   const pushes = planPushes(dice, releases);
   const accidents = Array.from({ length: dice.between(0, 3) + Math.floor(boards.length / 15) }, () =>
@@ -60,13 +35,16 @@ export function inventStory(seed: number): Story {
   );
   if (theme === "blackout") accidents.push([inventBlackout(dice, boards, pushes.at(-1)?.atMs ?? 0)]);
   const steps = [...pushes, ...accidents.flat()].toSorted((one, other) => one.atMs - other.atMs);
-  return { boards, settings, releases, steps };
+  const story = { boards, settings, releases, steps };
+  return isProject ? inventProject(dice, story) : story;
 }
 
 /** A seed costs processor time by its boards, so large fleets are rare. */
 function countBoards(dice: Dice, seed: number): number {
-  if (seed % 700 === 350) return 200;
-  if (seed % 100 === 25) return dice.between(30, 60);
+  if (seed % 2_000 === 351) return 200;
+  if (seed % 200 === 25) return dice.between(30, 60);
+  if (seed % 400 === 50) return dice.between(20, 30);
+  if (seed % 2 === 0) return dice.chance(0.95) ? dice.pick([3, 3, 3, 3, 4, 4, 5]) : dice.between(6, 9);
   return dice.chance(0.88) ? dice.pick([5, 5, 5, 6, 6, 7]) : dice.between(8, 15);
 }
 
@@ -80,26 +58,30 @@ function inventBoards(dice: Dice, count: number): readonly BoardPlan[] {
     return {
       name,
       defect: isBroken ? dice.pick(["crashes", "crashes", "unready"]) : undefined,
+      brokenService: undefined,
       lacks: troubled.includes(name) && !isBroken ? dice.pick(needs) : undefined,
       isCanary: canaries.includes(name),
+      isLarge: false,
       zone: dice.pick(zoneNames),
     };
   });
 }
 
-function inventSettings(dice: Dice, boardCount: number): Settings {
+function inventSettings(dice: Dice, boardCount: number, isProject: boolean): Settings {
   const policy = {
     first: dice.pick(["canaries", 1, 2]),
     maxFailures: dice.pick([0, 0, 1]),
     hasHours: dice.chance(0.3),
     goesBack: dice.chance(0.85),
   };
-  const care = dice.pick(["plain", "plain", "plain", "auto-rollback", "auto-rollback", policy, policy, "gradual"]);
-  const surges = dice.chance(0.15);
+  const usual = isProject ? "gradual" : "plain";
+  const care = dice.pick(["plain", usual, usual, "auto-rollback", "auto-rollback", policy, policy, "gradual"]);
+  const surges = !isProject && dice.chance(0.15);
   const paces = boardCount > 15 ? (["10%", "25%", 8] as const) : ([1, 1, 2, "25%", "40%"] as const);
   const hasPace = surges || dice.chance(care === "gradual" ? 0.2 : boardCount > 15 ? 1 : 0.7);
   const probe = dice.pick(["startupProbe", "startupProbe", "readinessProbe", undefined]);
   return {
+    project: isProject ? { waitsForDb: dice.chance(0.5) } : undefined,
     care,
     surges,
     pace: hasPace ? dice.pick(paces) : undefined,
@@ -114,7 +96,9 @@ function inventReleases(dice: Dice, boards: readonly BoardPlan[], settings: Sett
   const possible = needs.filter((need) => !(need === "device" && settings.surges));
   const lacked = possible.filter((need) => boards.some(({ lacks }) => lacks === need));
   const first = lacked.filter(() => dice.chance(0.2));
-  const releases: Release[] = [{ number: 0, changes: "image", needs: first, flaw: undefined, only: undefined }];
+  let service: Service = { role: "till", name: "app", since: 0, built: 0, isPartial: false };
+  const good = { culprit: "till", flaw: undefined, only: undefined } as const;
+  const releases: Release[] = [{ ...good, number: 0, changes: "image", services: [service], mode: 0, needs: first }];
   for (let left = dice.pick([1, 1, 1, 2, 2, 2, 3, 4]); left > 0; left -= 1) {
     const last = releases.at(-1);
     const flaw = dice.chance(0.5) ? undefined : dice.pick(listFlaws(settings));
@@ -124,9 +108,18 @@ function inventReleases(dice: Dice, boards: readonly BoardPlan[], settings: Sett
       mayBeValue && dice.chance(0.25) ? "value" : flaw === "unfetchable" ? "image" : dice.pick(["image", "variable"]);
     const isPartial = (flaw === "crashes" || flaw === "unready") && dice.chance(0.4);
     const only = dice.some(boards, dice.between(1, Math.ceil(boards.length / 3))).map(({ name }) => name);
+    const number = releases.length;
+    const fetchable = releases.findLast((each) => each.changes === "image" && each.flaw !== "unfetchable");
+    const built = changes === "image" ? number : (fetchable?.number ?? 0);
+    if (changes !== "value") service = { ...service, since: number, built };
+    // A user who applies a new template corrects a bad value with it.
+    const lastMode = last === undefined || (last.changes === "value" && last.flaw !== undefined) ? 0 : last.mode;
     releases.push({
-      number: releases.length,
+      ...good,
+      number,
       changes,
+      services: [service],
+      mode: changes === "value" ? number : lastMode,
       needs: changes === "value" ? (last?.needs ?? []) : lacked.filter(() => dice.chance(0.6)),
       flaw,
       only: isPartial ? only.toSorted() : undefined,
@@ -192,6 +185,8 @@ function inventAccident(dice: Dice, boards: readonly BoardPlan[], atMs: number):
         return step;
       });
     }
+    case "loses its pod":
+      return [{ type, atMs, board, role: undefined }];
     default:
       return [{ type, atMs, board }];
   }

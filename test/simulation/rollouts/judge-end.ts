@@ -13,6 +13,8 @@ export interface BoardAtEnd {
   readonly isDownByHand: boolean;
   readonly hasHadTurn: boolean;
   readonly serving: readonly Release[];
+  /** The kinds of values of which a serving pod lacks the newest. */
+  readonly outdated: readonly ("own" | "group")[];
 }
 
 export interface End {
@@ -20,8 +22,11 @@ export interface End {
   /** The last one. */
   readonly release: Release;
   readonly lastGood: Release;
+  readonly applied: readonly Release[];
   readonly boards: readonly BoardAtEnd[];
   readonly rollout: RolloutStatus | undefined;
+  /** Whether the last apply was interrupted. No revision is made then, so the value of a group waits too. */
+  readonly isInterrupted: boolean;
 }
 
 /** Judges what the boards run. */
@@ -50,6 +55,16 @@ export function judgeBoards(end: End): Violation | undefined {
       .filter(({ plan, isDownByHand }) => !isDownByHand || canRun(lastGood, plan));
     if (down.length > 0) return { harm: "down", message: `the application stays down on ${listNames(down)}` };
   }
+  const hasEnded = rollout?.phase === "Complete" || rollout?.phase === "Undone";
+  const getsGroupValue = (board: BoardAtEnd) =>
+    hasEnded &&
+    !end.isInterrupted &&
+    (isGood || goesBack(settings)) &&
+    end.applied.every((each) => canTake(board, { ...each, flaw: undefined }));
+  const lacking = present
+    .filter(({ isBusy, serving }) => !isBusy && serving.length > 0)
+    .filter((board) => board.outdated.some((kind) => kind === "own" || getsGroupValue(board)));
+  if (lacking.length > 0) return { harm: "value dropped", message: `a value does not reach ${listNames(lacking)}` };
   const namesCause = boards.some(
     ({ plan, isBusy, isGone }) => (isBusy || isGone) && rollout?.message?.includes(plan.name),
   );
@@ -62,10 +77,10 @@ export function judgeBoards(end: End): Violation | undefined {
 
 /** After an undo, the release that has passed is the one to which the boards have returned. */
 function listPassed({ release, boards, rollout }: End): readonly Release[] {
-  if (rollout?.phase === "Complete") return [release];
-  if (rollout?.phase !== "Undone") return [];
+  if (rollout?.phase !== "Complete" && rollout?.phase !== "Undone") return [];
   const returned = boards.filter(({ isGone, pin }) => !isGone && pin === undefined);
-  return returned.flatMap(({ serving }) => serving).filter((other) => other !== release);
+  const earlier = returned.flatMap(({ serving }) => serving).filter((other) => other !== release);
+  return rollout.phase === "Complete" ? [release, ...earlier] : earlier;
 }
 
 /** Whether `bramble rollout status` has anything to tell. */

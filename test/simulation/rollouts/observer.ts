@@ -2,21 +2,33 @@
  * Follows a story from the outside: what runs in the boards' engines, and what the API shows. It judges the rules that
  * must hold at every moment, and uses none of the product's functions for that.
  */
-import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import type { RolloutStatus } from "#capabilities/rollouts/contract/rollout-state.ts";
 import type { Sightings } from "../sometimes.ts";
+import { CopyObserver, describeRun } from "./copy-observer.ts";
 import type { Run } from "./fleet/release-engine.ts";
 import type { BoardEvents } from "./fleet/rollout-board.ts";
 import { isInHours } from "./hours.ts";
-import { type BoardPlan, hasHours, hasStages, isLate, lateMs, type Release, type Story } from "./story.ts";
+import {
+  type BoardPlan,
+  defectOf,
+  hasHours,
+  hasStages,
+  isLate,
+  lateMs,
+  type Release,
+  type Role,
+  type Story,
+  servicesOn,
+} from "./story.ts";
+import { Wishes } from "./wishes.ts";
 
 /** A rollout waits a minute for a board that goes away during its turn. Then it must go on without that board. */
 const awaitedMs = 59_000;
 /** If the only board of a stage stays away for so long after its turn, one other board may try the release. */
 const standInMs = 180_000;
-/** A new value becomes a revision a second later, so an attempt that begins just then may be about the release before. */
-const noticeMs = 3_000;
+/** A new value becomes a revision some seconds later, so an attempt that begins just then may be about the release before. */
+const noticeMs = 5_000;
 
 export interface Violation {
   readonly harm:
@@ -25,6 +37,10 @@ export interface Violation {
     | "outside the hours"
     | "sale interrupted"
     | "pin broken"
+    | "mixture"
+    | "not applied"
+    | "needless restart"
+    | "value dropped"
     | "undone"
     | "not reached"
     | "down"
@@ -32,8 +48,11 @@ export interface Violation {
   readonly message: string;
 }
 
-/** From the moment in which a board's working pod is given up, until another one serves. */
+/** From the moment in which a board's working pod is given up, until each such pod's service serves again. */
 interface Outage {
+  readonly lost: Set<Role>;
+  /** Whether the board has started any pod since. */
+  hasSuccessor: boolean;
   /** How often the template had changed when it began. */
   readonly change: number;
   /** The fleet has not chosen it, or could not know of it. */
@@ -44,8 +63,10 @@ interface Outage {
 
 interface BoardRecord {
   readonly plan: BoardPlan;
+  /** Undefined for a single DaemonSet. */
+  readonly copy: CopyObserver | undefined;
   /** The pods that have served and were not given up, by uid. A power cut only interrupts them. */
-  readonly working: Set<string>;
+  readonly working: Map<string, Role>;
   /** Its pods in the API, by uid. */
   readonly pods: Map<string, Pod>;
   outage: Outage | undefined;
@@ -66,7 +87,8 @@ interface BoardRecord {
 
 export class Observer {
   violation: Violation | undefined;
-  /** The status of the RolloutState, if the DaemonSet has one. */
+  readonly wishes = new Wishes();
+  /** The status of the RolloutState, if the application has one. */
   rollout: RolloutStatus | undefined;
   /** When a working pod last came or went, or a release first ran on a board. */
   lastChangeMs = 0;
@@ -76,7 +98,8 @@ export class Observer {
   readonly #sightings: Sightings;
   readonly #boards = new Map<string, BoardRecord>();
   readonly #pushes: { readonly release: Release; readonly atMs: number }[] = [];
-  readonly #podVersions = new Map<string, string>();
+  /** By uid, the present one last. An unchanged pod of a project belongs to one version after another. */
+  readonly #podVersions = new Map<string, readonly string[]>();
   readonly #proved = new Set<string>();
   /** The pods that the API has shown as Ready. */
   readonly #ready = new Set<string>();
@@ -96,10 +119,11 @@ export class Observer {
     this.#sightings = sightings;
   }
 
-  /** Whether the application has served on this board. */
+  /** Whether the application has served on this board: its till, unless that is the board's broken service. */
   hasWorked(board: string): boolean {
     const record = this.#boards.get(board);
-    return record !== undefined && (record.working.size > 0 || record.outage !== undefined);
+    const served = [...(record?.working.values() ?? []), ...(record?.outage?.lost ?? [])];
+    return served.some((role) => role === "till" || record?.plan.brokenService === "till");
   }
 
   /** Whether nothing has served on this board since a person deleted its pod. */
@@ -116,7 +140,8 @@ export class Observer {
   boardAdded(plan: BoardPlan): BoardEvents {
     const board: BoardRecord = {
       plan,
-      working: new Set(),
+      copy: this.#story.settings.project && new CopyObserver(plan, this.wishes, (...wrong) => this.#fail(...wrong)),
+      working: new Map(),
       pods: this.#boards.get(plan.name)?.pods ?? new Map(),
       outage: undefined,
       awaySinceMs: undefined,
@@ -130,9 +155,13 @@ export class Observer {
     };
     this.#boards.set(plan.name, board);
     return {
-      started: (run) => this.#runStarted(board, run),
+      started: (run, others) => {
+        this.#runStarted(board, run);
+        board.copy?.started(run, others);
+      },
       serves: (run) => this.#runServes(board, run),
       givenUp: (run, wasBusy) => this.#runGivenUp(board, run, wasBusy),
+      isLongAlone: () => this.#checkHalfTurn(board),
       linkChanged: (hasLink) => {
         this.#excuseIfLongAway(board);
         this.#noteIfVanished(board);
@@ -142,6 +171,7 @@ export class Observer {
   }
 
   pushed(release: Release): void {
+    this.wishes.applied.push(release);
     this.#pushes.push({ release, atMs: this.#nowMs() });
     this.lastChangeMs = this.#nowMs();
   }
@@ -151,24 +181,26 @@ export class Observer {
     this.#hasLeapt = true;
   }
 
-  /** Returns the names of the board's pods, which a person is about to delete. */
-  excusePodsOf(name: string): readonly string[] {
+  /** Returns the names of the board's pods, which a person is about to delete: those of one role, or all. */
+  excusePodsOf(name: string, role: Role | undefined): readonly string[] {
     const board = this.#boards.get(name);
     if (board === undefined) return [];
-    for (const [uid, { metadata }] of board.pods) {
+    const chosen = [...board.pods].filter(([, { metadata }]) => metadata.name.startsWith(role ?? ""));
+    for (const [uid, { metadata }] of chosen) {
       board.excused.add(uid);
       if (metadata.deletionTimestamp === undefined) board.deletedByHand.add(uid);
     }
-    return Array.from(board.pods.values(), ({ metadata }) => metadata.name);
+    return chosen.map(([, { metadata }]) => metadata.name);
   }
 
-  /** Whether the board has a link and one pod, which works and is not being replaced. */
+  /** Whether the board has a link and one pod of each service, which works or is broken, and is not being replaced. */
   isAtRest(name: string): boolean {
     const board = this.#boards.get(name);
-    const [first, ...others] = board?.pods.values() ?? [];
-    if (board === undefined || first === undefined || others.length > 0 || board.awaySinceMs !== undefined)
-      return false;
-    return first.metadata.deletionTimestamp === undefined && board.working.has(first.metadata.uid ?? "");
+    if (board === undefined || board.awaySinceMs !== undefined || board.outage !== undefined) return false;
+    const services = Array.from(board.pods.values(), ({ metadata }) => metadata.ownerReferences?.[0]?.name);
+    const rests = ({ metadata: { uid = "", deletionTimestamp } }: Pod, index: number) =>
+      deletionTimestamp === undefined && (board.working.has(uid) || services[index] === board.plan.brokenService);
+    return services.length > 0 && new Set(services).size === services.length && board.pods.values().every(rests);
   }
 
   pinChanged(name: string, isPinned: boolean): void {
@@ -176,15 +208,18 @@ export class Observer {
     if (board !== undefined) board.isPinned = isPinned;
   }
 
-  setChanged({ spec }: DaemonSet): void {
-    const template = JSON.stringify(spec.template);
+  /** `wanted` is the template of the DaemonSet, or of the Project's current revision. */
+  templateChanged(wanted: object | undefined): void {
+    const template = JSON.stringify(wanted ?? {});
     if (template !== this.#template) this.#changes += 1;
     this.#template = template;
   }
 
   podChanged(pod: Pod, isGone: boolean): void {
     const { uid = "", labels } = pod.metadata;
-    this.#podVersions.set(uid, labels?.["controller-revision-hash"] ?? "");
+    const version = labels?.["bramble.io/project-version"] ?? labels?.["controller-revision-hash"] ?? "";
+    const versions = this.#podVersions.get(uid) ?? [];
+    if (versions.at(-1) !== version) this.#podVersions.set(uid, [...versions, version]);
     const board = this.#boards.get(pod.spec.nodeName ?? "");
     if (board === undefined) return;
     const before = board.pods.get(uid);
@@ -212,51 +247,78 @@ export class Observer {
       this.#fail("undone", `the good release ${suspects.at(-1)?.release.number} is given up: ${status.message}`);
   }
 
-  #runStarted(board: BoardRecord, { release, flaw, podUid }: Run): void {
+  #runStarted(board: BoardRecord, run: Run): void {
+    const { release, flaw, podUid, service } = run;
+    if (board.outage !== undefined) board.outage.hasSuccessor = true;
     if (this.#started.has(podUid)) return;
     this.#started.add(podUid);
     if (flaw === "kills-board" || flaw === "cuts-link") this.#deceiving.add(podUid);
     this.lastChangeMs = this.#nowMs();
-    this.#tell(`  ${board.plan.name} starts release ${release.number}${flaw === undefined ? "" : ` (${flaw})`}`);
-    if (flaw === undefined || !this.hasWorked(board.plan.name)) return;
+    this.#tell(`  ${board.plan.name} starts ${describeRun(run)}${flaw === undefined ? "" : ` (${flaw})`}`);
+    board.copy?.podBegan(run, !this.#podVersions.has(podUid));
+    if (flaw === undefined || defectOf(service, board.plan) || !this.hasWorked(board.plan.name)) return;
     board.tried.add(release);
     this.#checkStage(release);
   }
 
-  #runServes(board: BoardRecord, { podUid }: Run): void {
+  #runServes(board: BoardRecord, { podUid, service }: Run): void {
     if (!board.working.has(podUid)) this.lastChangeMs = this.#nowMs();
     if (!this.#podVersions.has(podUid)) this.#sightings.sometimes("a board goes back by itself");
-    board.working.add(podUid);
-    board.outage = undefined;
+    board.working.set(podUid, service.role);
+    board.outage?.lost.delete(service.role);
+    if (board.outage?.lost.size === 0) board.outage = undefined;
   }
 
-  #runGivenUp(board: BoardRecord, { podUid, release }: Run, wasBusy: boolean): void {
+  #runGivenUp(board: BoardRecord, run: Run, wasBusy: boolean): void {
+    const { podUid, service } = run;
     if (!board.working.delete(podUid)) return;
     this.lastChangeMs = this.#nowMs();
-    this.#tell(`  ${board.plan.name} stops release ${release.number}`);
+    this.#tell(`  ${board.plan.name} stops ${describeRun(run)}`);
+    const versions = this.#podVersions.get(podUid) ?? [];
+    const version = versions.at(-1);
+    const isByHand = board.deletedByHand.has(podUid);
+    const isProved = versions.some((each) => this.#proved.has(each));
+    board.copy?.givenUp(run, { isFree: isByHand || version === undefined, isProved });
     // A board's first pod serves for a few seconds before its probe tells the fleet so.
     board.wasReady ||= this.#ready.has(podUid);
     if (!board.wasReady) return;
-    const version = this.#podVersions.get(podUid);
     // A board without a link acts alone, and the API has never seen the pod that it runs meanwhile.
     const isOwnDeed = board.awaySinceMs !== undefined || version === undefined;
     const isExcused = isOwnDeed || board.excused.has(podUid);
-    const isByHand = board.deletedByHand.has(podUid);
+    const isForValue = board.copy?.awaitsOwnValue(run) === true;
     // If a surge is overtaken, one of two untested pods is kept. Nothing tells the fleet that the older one is the bad one.
     const keepsDeceiver = board.pods
       .values()
       .some(({ metadata }) => this.#deceiving.has(metadata.uid ?? "") && metadata.deletionTimestamp === undefined);
     const isBlindChoice = keepsDeceiver && !this.#proved.has(version ?? "");
-    if (board.working.size === 0)
-      board.outage = { change: this.#changes, isExcused: isExcused || isBlindChoice, isByHand };
+    const wasWhole = board.outage === undefined;
+    const isMissed =
+      this.#isSteady(service.role, board) && !board.working.values().some((role) => role === service.role);
+    if (isMissed) {
+      const isFree = isExcused || isBlindChoice || isForValue;
+      board.outage ??= { lost: new Set(), hasSuccessor: false, change: this.#changes, isExcused: isFree, isByHand };
+      board.outage.lost.add(service.role);
+    }
     if (isExcused) return;
-    if (board.isPinned) this.#fail("pin broken", `${board.plan.name} is pinned, but loses its pod`);
+    if (board.isPinned && !isForValue) this.#fail("pin broken", `${board.plan.name} is pinned, but loses its pod`);
     // The end of a version that has not passed its rollout may be an undo, which waits for nothing.
     const isUpdate = this.rollout === undefined || this.#proved.has(version);
-    if (isUpdate && wasBusy) this.#fail("sale interrupted", `${board.plan.name} is stopped although it says "not now"`);
-    if (board.outage === undefined) return;
+    if (isUpdate && wasBusy && (wasWhole || service.role === "till"))
+      this.#fail("sale interrupted", `${board.plan.name} stops ${service.name} although its till says "not now"`);
+    if (isForValue || !wasWhole || (!isMissed && board.copy === undefined)) return;
     this.#checkBudget();
     if (isUpdate) this.#checkHours(board.plan);
+  }
+
+  /** Whether the board has the service in every release. Any other may end with no successor. */
+  #isSteady(role: Role, { plan }: BoardRecord): boolean {
+    return this.#story.releases.every((release) => servicesOn(release, plan).some((each) => each.role === role));
+  }
+
+  /** A board that loses its link in the middle of a turn starts the old services again, or the new ones. */
+  #checkHalfTurn({ copy, outage, plan }: BoardRecord): void {
+    if (copy !== undefined && outage?.hasSuccessor === false && !outage.isByHand)
+      this.#fail("down", `${plan.name} has no link, and stays without its ${[...outage.lost].join(" and ")}`);
   }
 
   /** Once the API shows that a pod keeps crashing, its board's absence excuses nothing. */

@@ -1,13 +1,24 @@
 /** Plays one story on a fleet, and has it judged. */
 import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
 import type { Pod } from "#api/kinds/pod.ts";
+import type { Project } from "#capabilities/rollouts/contract/projects/project.ts";
 import type { RolloutState } from "#capabilities/rollouts/contract/rollout-state.ts";
 import { assert, unreachable } from "#lib/assert.ts";
 import { Sightings } from "../sometimes.ts";
 import { describeDeed, describeSetting } from "./describe-story.ts";
 import type { RolloutFleet } from "./fleet/rollout-fleet.ts";
 import { type End, isAnyBoardBehind, judgeBoards, judgeStatus } from "./judge-end.ts";
-import { daemonSetOf, policyOf, sensorDevice, setName, settingsOf, tokenVariant } from "./manifests.ts";
+import {
+  daemonSetOf,
+  groupVariantOf,
+  ownVariantOf,
+  policyOf,
+  projectOf,
+  sensorDevice,
+  settingsOf,
+  targetOf,
+  tokenVariant,
+} from "./manifests.ts";
 import { Observer, type Violation } from "./observer.ts";
 import { type Deed, goesBack, type Release, type Spell, type Story } from "./story.ts";
 
@@ -18,6 +29,7 @@ const checkEveryMs = 10_000;
 const timeoutMs = 90 * minuteMs;
 const paths = {
   sets: "/apis/apps/v1/namespaces/default/daemonsets",
+  projects: "/apis/bramble.io/v1/namespaces/default/projects",
   pods: "/api/v1/namespaces/default/pods",
   values: "/api/v1/namespaces/default/configmaps",
   rollouts: "/apis/bramble.io/v1/namespaces/default/rolloutstates",
@@ -45,7 +57,6 @@ class Performance {
   /** What lasts for weeks, at most one for each board. */
   readonly #spells = new Map<string, { readonly type: Spell; readonly end: () => unknown }>();
   readonly #pins = new Map<string, Release>();
-  #release: Release | undefined;
   #mode = 0;
   /** When the last mishap ends. */
   #calmMs = 0;
@@ -92,7 +103,9 @@ class Performance {
     if (isNeeded("device")) await fleet.apply("/apis/bramble.io/v1/devices", sensorDevice);
     if (typeof settings.care !== "string")
       await fleet.apply("/apis/bramble.io/v1/rolloutpolicies", policyOf(settings.care));
-    fleet.follow<DaemonSet>(paths.sets, (set) => observer.setChanged(set));
+    if (settings.project === undefined)
+      fleet.follow<DaemonSet>(paths.sets, ({ spec }) => observer.templateChanged(spec.template));
+    else fleet.follow<Project>(paths.projects, ({ spec }) => observer.templateChanged(spec.current?.template));
     fleet.follow<Pod>(paths.pods, (pod, isGone) => observer.podChanged(pod, isGone));
     fleet.follow<RolloutState>(paths.rollouts, ({ status }) => observer.rolloutChanged(status));
     for (const plan of boards) fleet.addBoard(plan, observer.boardAdded(plan));
@@ -106,6 +119,21 @@ class Performance {
     switch (deed.type) {
       case "release":
         return this.#push(deed.release);
+      case "interrupted apply":
+        return this.#push(deed.release, deed.writes);
+      case "group value":
+        this.#observer.wishes.group = deed.value;
+        return this.#setValue(groupVariantOf(deed.value));
+      case "own value":
+        this.#observer.wishes.own.set(deed.board, deed.value);
+        return this.#setValue(ownVariantOf(deed.board, deed.value));
+      case "cut in its turn":
+        return fleet.board(deed.board).ambush(deed.after, () => {
+          const cut = { type: "pulled cable", boards: [deed.board], forMs: deed.forMs } as const;
+          this.#tell(describeDeed(this.#story, cut));
+          this.#sightings.sometimes("a link drops in a turn");
+          void this.#act(cut);
+        });
       case "power cut":
       case "pulled cable":
       case "uncertain clock":
@@ -125,7 +153,8 @@ class Performance {
       case "is replaced":
         return this.#replace(deed.board);
       case "loses its pod":
-        for (const name of this.#observer.excusePodsOf(deed.board)) await fleet.remove(`${paths.pods}/${name}`);
+        for (const name of this.#observer.excusePodsOf(deed.board, deed.role))
+          await fleet.remove(`${paths.pods}/${name}`);
         return;
       case "new leader":
         return fleet.changeLeader();
@@ -134,23 +163,35 @@ class Performance {
     }
   }
 
-  /** A user who applies a new template corrects a bad value with it. */
-  async #push(number: number): Promise<void> {
-    const { releases } = this.#story;
-    const release = releases[number];
+  /** Writes in the order of an apply. With `writes`, it ends after at most so many of the changed DaemonSets. */
+  async #push(number: number, writes?: number): Promise<void> {
+    const story = this.#story;
+    const release = story.releases[number];
     assert(release !== undefined, "the story has the release");
-    this.#release = release;
-    this.#observer.pushed(release);
-    if (release.changes === "value" || releases[this.#mode]?.flaw !== undefined) {
-      this.#mode = release.changes === "value" ? number : 0;
-      await this.#fleet.apply(paths.values, settingsOf(this.#mode));
-    }
-    if (release.changes !== "value") await this.#fleet.apply(paths.sets, daemonSetOf(this.#story, release));
+    this.#observer.wishes.isInterrupted = writes !== undefined;
+    if (writes === undefined) this.#observer.pushed(release);
+    const isApply = release.changes !== "value";
+    if (isApply && story.settings.project) await this.#fleet.apply(paths.projects, projectOf(release, story.settings));
+    if (release.mode !== this.#mode) await this.#fleet.apply(paths.values, settingsOf(release.mode));
+    this.#mode = release.mode;
+    const changed = release.services.filter(({ since }) => since === number);
+    const written = writes === undefined ? release.services : changed.slice(0, -1).slice(0, writes);
+    if (isApply)
+      for (const service of written) await this.#fleet.apply(paths.sets, daemonSetOf(story, release, service));
+    if (process.env["OLD"] && writes === undefined)
+      for (const r of story.releases.slice(0, number))
+        for (const s of r.services)
+          if (!release.services.some((e) => e.name === s.name)) await this.#fleet.remove(`${paths.sets}/${s.name}`);
+  }
+
+  #setValue(variant: object): Promise<void> {
+    this.#calmMs = Math.max(this.#calmMs, this.#nowMs);
+    return this.#fleet.apply(paths.values, variant);
   }
 
   async #beginSpell(type: Spell, name: string): Promise<void> {
     const board = this.#fleet.board(name);
-    const [release] = board.engine.listServing();
+    const [release] = this.#observer.wishes.listServed(board.engine.listServing(), board.plan);
     if (this.#spells.has(name) || this.#replaced.has(name)) return;
     if (type !== "is pinned") {
       this.#spells.set(name, { type, end: board.suffer(type === "leaves" ? "power cut" : "sale") });
@@ -166,7 +207,9 @@ class Performance {
     if (release === undefined) this.#pins.delete(name);
     else this.#pins.set(name, release);
     const verb = release === undefined ? "unpin" : "pin";
-    const { isOk, text } = await this.#fleet.bramble(`rollout ${verb} daemonset/${setName} --board ${name}`);
+    const { isOk, text } = await this.#fleet.bramble(
+      `rollout ${verb} ${targetOf(this.#story.settings)} --board ${name}`,
+    );
     assert(isOk, `the fleet accepts ${verb}: ${text}`);
     this.#tell(`  ${text.trim()}`);
     this.#sightings.sometimes(`bramble rollout ${verb}`);
@@ -215,7 +258,7 @@ class Performance {
       if (wrong === undefined && isAnyBoardBehind(end)) {
         if (!isLast && this.#nowMs < statusAgainMs) continue;
         statusAgainMs = this.#nowMs + 5 * minuteMs;
-        wrong = judgeStatus(end, await this.#fleet.bramble(`rollout status daemonset/${setName} --watch=false`));
+        wrong = judgeStatus(end, await this.#fleet.bramble(`rollout status ${targetOf(end.settings)} --watch=false`));
       }
       if (wrong !== undefined && isLast) this.#tell(`WRONG: ${wrong.message}`);
       if (wrong === undefined || isLast) return observer.violation ?? wrong;
@@ -224,8 +267,11 @@ class Performance {
   }
 
   #readEnd(): End {
-    assert(this.#release !== undefined, "a release has been applied");
-    const { settings, releases } = this.#story;
+    const { wishes, rollout } = this.#observer;
+    const { applied, isInterrupted } = wishes;
+    const release = applied.at(-1);
+    assert(release !== undefined, "a release has been applied");
+    const { settings } = this.#story;
     // Without automatic rollback, nothing ends a release that has cut its board's link.
     const staysCutOff = !goesBack(settings);
     const boards = Array.from(this.#fleet.boards.values(), ({ name, plan, engine }) => ({
@@ -236,10 +282,13 @@ class Performance {
       hasWorked: this.#observer.hasWorked(name),
       isDownByHand: this.#observer.isDownByHand(name),
       hasHadTurn: this.#observer.hasHadTurn(name),
-      serving: engine.listServing(),
+      serving: wishes.listServed(engine.listServing(), plan),
+      outdated: (["own", "group"] as const).filter((kind) =>
+        engine.listServing().some(({ service, values }) => values[kind] !== wishes.valuesOf(service, plan)[kind]),
+      ),
     }));
-    const lastGood = releases.findLast(({ flaw }) => flaw === undefined) ?? this.#release;
-    return { settings, release: this.#release, lastGood, boards, rollout: this.#observer.rollout };
+    const lastGood = applied.findLast(({ flaw }) => flaw === undefined) ?? release;
+    return { settings, release, lastGood, applied, isInterrupted, boards, rollout };
   }
 
   #tell(line: string): void {

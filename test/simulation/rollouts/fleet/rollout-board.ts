@@ -10,13 +10,17 @@ import { Boot, type Machine } from "../../rehearsal/fleet/boot.ts";
 import { Cable, type Socket } from "../../rehearsal/fleet/cable.ts";
 import type { Timeline } from "../../rehearsal/fleet/timeline.ts";
 import { labelsOf } from "../manifests.ts";
-import type { BoardPlan, Mishap, Story } from "../story.ts";
+import type { BoardPlan, Mishap, Story, TurnEvent } from "../story.ts";
 import { type EngineEvents, ReleaseEngine } from "./release-engine.ts";
 
 const resetMs = 30_000;
+/** Longer than a board waits for a link before it acts alone, also after a boot. */
+const aloneMs = 120_000;
 
 export interface BoardEvents extends EngineEvents {
   linkChanged(hasLink: boolean): void;
+  /** The board has had power and no link for two minutes. */
+  isLongAlone(): void;
 }
 
 export interface FleetContext extends Environment {
@@ -41,6 +45,8 @@ export class RolloutBoard implements Machine {
   #boots = 0;
   #cable: Cable | undefined;
   #plugged: Cable | undefined;
+  #cancelAlone: (() => void) | undefined;
+  #ambush: { readonly after: TurnEvent; readonly strike: () => void; hasBegun: boolean } | undefined;
 
   constructor(plan: BoardPlan, world: FleetContext, events: BoardEvents) {
     this.name = plan.name;
@@ -66,6 +72,11 @@ export class RolloutBoard implements Machine {
     };
   }
 
+  /** Calls `strike` once, in the board's next turn. */
+  ambush(after: TurnEvent, strike: () => void): void {
+    this.#ambush = { after, strike, hasBegun: false };
+  }
+
   /** Ends the board for good, and frees its name. */
   retire(): void {
     this.suffer("power cut");
@@ -87,6 +98,12 @@ export class RolloutBoard implements Machine {
       if (!hasPower && this.#boot !== undefined) this.#cutPower();
       const isCut = this.#mishaps.includes("pulled cable") || this.engine.cutsLink;
       const wanted = isCut ? undefined : this.#cable;
+      if (hasPower && wanted === undefined) {
+        this.#cancelAlone ??= this.#world.clock.after(aloneMs, () => this.#events.isLongAlone());
+      } else {
+        this.#cancelAlone?.();
+        this.#cancelAlone = undefined;
+      }
       if (wanted === this.#plugged) return;
       const before = this.#plugged;
       this.#plugged = wanted;
@@ -149,6 +166,15 @@ export class RolloutBoard implements Machine {
     this.#adjust();
   }
 
+  #noteTurnEvent(event: TurnEvent): void {
+    const ambush = this.#ambush;
+    if (ambush === undefined) return;
+    ambush.hasBegun ||= event === "stop";
+    if (!ambush.hasBegun || event !== ambush.after) return;
+    this.#ambush = undefined;
+    Boot.outside(ambush.strike);
+  }
+
   #newEngine(): ReleaseEngine {
     const { story, clock } = this.#world;
     return new ReleaseEngine({
@@ -159,6 +185,7 @@ export class RolloutBoard implements Machine {
       hasLink: () => this.hasLink,
       hasCustomer: () => this.#mishaps.includes("sale"),
       onLinkChange: () => this.#adjust(),
+      onTurnEvent: (event) => this.#noteTurnEvent(event),
       resetBoard: () => void clock.after(resetMs, this.suffer("power cut")),
     });
   }

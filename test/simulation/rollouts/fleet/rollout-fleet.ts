@@ -1,8 +1,10 @@
 /** The boards of a story and their voter, in one process and in virtual time. */
+
 import crypto from "node:crypto";
 import { rmSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import type { ApiRequest } from "#api/exchange.ts";
+import { composeLeader } from "#capabilities/compose/leader/compose-leader.ts";
 import { devicesLeader } from "#capabilities/devices/leader/devices-leader.ts";
 import { rolloutsLeader } from "#capabilities/rollouts/leader/rollouts-leader.ts";
 import { createTheftFinder } from "#capabilities/theft/leader/stolen-revisions.ts";
@@ -56,7 +58,7 @@ export class RolloutFleet implements Disposable {
     const environment = { clock, random: seededRandom(seed), log: logWith(clock) };
     crypto.randomUUID = () => newUid(environment.random);
     syncBuiltinESMExports();
-    const voter = await SimulatedVoter.start(environment, { lead });
+    const voter = await SimulatedVoter.start(environment, { lead: (leader) => lead(leader, story) });
     return new RolloutFleet({ ...environment, story, directory, timeline, socket: voter.socket }, voter);
   }
 
@@ -142,9 +144,12 @@ export class RolloutFleet implements Disposable {
 }
 
 /** The controllers that a DaemonSet depends on. The others would only cost time. */
-function lead(given: SimulatedLeader): readonly Controller[] {
-  const leader = given;
-  const extensions = [rolloutsLeader(leader, createTheftFinder(leader.informers)), devicesLeader(leader)];
+function lead(leader: SimulatedLeader, { settings }: Story): readonly Controller[] {
+  const extensions = [
+    rolloutsLeader(leader, createTheftFinder(leader.informers)),
+    devicesLeader(leader),
+    ...(settings.project === undefined ? [] : [composeLeader(leader)]),
+  ];
   const hooks = mergeHooks(extensions);
   const scheduler = schedulerController(leader, extensions);
   return [
