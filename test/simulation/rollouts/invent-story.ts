@@ -42,10 +42,10 @@ export function inventStory(seed: number): Story {
 /** A seed costs processor time by its boards, so large fleets are rare. */
 function countBoards(dice: Dice, seed: number): number {
   if (seed % 2_000 === 351) return 200;
-  if (seed % 200 === 25) return dice.between(30, 60);
-  if (seed % 400 === 50) return dice.between(20, 30);
-  if (seed % 2 === 0) return dice.chance(0.95) ? dice.pick([3, 3, 3, 3, 4, 4, 5]) : dice.between(6, 9);
-  return dice.chance(0.88) ? dice.pick([5, 5, 5, 6, 6, 7]) : dice.between(8, 15);
+  if (seed % 400 === 25) return dice.between(30, 50);
+  if (seed % 1_000 === 150) return dice.between(20, 30);
+  if (seed % 2 === 0) return dice.chance(0.96) ? dice.pick([2, 3, 3, 3, 3, 4]) : dice.between(5, 8);
+  return dice.chance(0.94) ? dice.pick([3, 3, 4, 4, 5]) : dice.between(6, 12);
 }
 
 /** At most two boards in five have a lasting trouble. */
