@@ -178,10 +178,6 @@ class Performance {
     const written = writes === undefined ? release.services : changed.slice(0, -1).slice(0, writes);
     if (isApply)
       for (const service of written) await this.#fleet.apply(paths.sets, daemonSetOf(story, release, service));
-    if (process.env["OLD"] && writes === undefined)
-      for (const r of story.releases.slice(0, number))
-        for (const s of r.services)
-          if (!release.services.some((e) => e.name === s.name)) await this.#fleet.remove(`${paths.sets}/${s.name}`);
   }
 
   #setValue(variant: object): Promise<void> {
