@@ -9,6 +9,7 @@ import { devicesLeader } from "#capabilities/devices/leader/devices-leader.ts";
 import { rolloutsLeader } from "#capabilities/rollouts/leader/rollouts-leader.ts";
 import { createTheftFinder } from "#capabilities/theft/leader/stolen-revisions.ts";
 import type { Controller } from "#client/controller.ts";
+import { BoardTurns } from "#controllers/daemon-set/board-turns.ts";
 import { daemonSetController } from "#controllers/daemon-set/reconcile.ts";
 import { nodeIpamController } from "#controllers/node-ipam/reconcile.ts";
 import { nodeLifecycleController } from "#controllers/node-lifecycle/reconcile.ts";
@@ -154,6 +155,9 @@ function lead(leader: SimulatedLeader, { settings }: Story): readonly Controller
   const scheduler = schedulerController(leader, extensions);
   return [
     daemonSetController(leader, hooks, scheduler.createBound),
+    ...(hooks.groupController
+      ? [hooks.groupController(new BoardTurns(leader, hooks.podCreator, scheduler.createBound))]
+      : []),
     nodeIpamController(leader, leader.podCidr),
     nodeLifecycleController(leader, leader.presence, hooks),
     taintEvictionController(leader, hooks),
