@@ -94,6 +94,7 @@ export function isAnyBoardBehind({ release, boards }: End): boolean {
  */
 export function judgeStatus(end: End, { isOk, text }: { isOk: boolean; text: string }): Violation | undefined {
   const { release, boards } = end;
+  if (end.isInterrupted && text.includes("the last apply has not reached")) return undefined;
   const troubled = boards.filter((board) => !canTake(board, release) && !board.serving.includes(release));
   const unnamed = troubled.filter(({ plan }) => !givesReason(text, plan.name));
   const hasEnded = !isOk || text.includes("rolled out");
