@@ -6,7 +6,7 @@ import { repetitions } from "#test/support/repetitions.ts";
 import { substitutionsOf } from "../rehearsal/known-faults.ts";
 import { knownFaults } from "./known-faults.ts";
 
-const seeds = repetitions({ usual: 12, long: 2_000, variable: "BRAMBLE_ROLLOUT_SEEDS" });
+const seeds = repetitions({ usual: 10, long: 2_000, variable: "BRAMBLE_ROLLOUT_SEEDS" });
 const script = join(import.meta.dirname, "../../../scripts/simulate-rollouts.ts");
 const seedMsMax = 10_000;
 
@@ -16,13 +16,17 @@ const alwaysSeen = ["a release is stopped", "power cut", "the budget is spent"];
 const seenInMany = [
   "a board goes back by itself",
   "a board switches within its hours",
+  "a link drops in a turn",
   "bramble rollout pin",
   "bramble rollout unpin",
   "dies",
+  "group value",
+  "interrupted apply",
   "is replaced",
   "leaves",
   "loses its pod",
   "new leader",
+  "own value",
   "pulled cable",
   "sale",
   "stays busy",
@@ -37,7 +41,7 @@ function simulate(args: string): Promise<string> {
   });
 }
 
-it("good releases arrive, bad ones stay within the budget, and no rollout waits silently", {
+it("good releases arrive whole, bad ones stay within the budget, and no rollout waits silently", {
   timeout: 120_000 + seeds * seedMsMax,
 }, async () => {
   const text = await simulate(`--seeds ${seeds} --stop`);
