@@ -240,6 +240,8 @@ export class Observer {
       this.#tell(`  the rollout is ${status.phase}${status.message === undefined ? "" : `: ${status.message}`}`);
     if (status.phase !== "Stopped" || (before?.phase === "Stopped" && before.attempt === status.attempt)) return;
     this.#sightings.sometimes("a release is stopped");
+    // A first version has nothing to return to, and no past tells its flaws from a board's own.
+    if (this.#pushes.length === 1) return;
     const suspects = this.#pushes.filter(
       (_, at) => (this.#pushes[at + 1]?.atMs ?? Infinity) > this.#attemptMs - noticeMs,
     );

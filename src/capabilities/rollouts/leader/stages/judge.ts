@@ -99,7 +99,9 @@ function limitExcuses(
   if (good === undefined && present.every(({ wasBroken }) => wasBroken))
     return members.map((member) => ({ ...member, wasBroken: false }));
   const hasTaken = ({ pod, wasBroken }: Member) => pod !== undefined && (!wasBroken || isPodReady(pod));
-  const isTakeable = members.some(hasTaken) || present.some((member) => admitted.has(member.name) && canTest(member));
+  const mayTake = (member: Member) => !member.isAway && !member.isLeft && admitted.has(member.name) && canTest(member);
+  // A board that is Ready without one of the changed services does not show that this one can be fetched.
+  const isTakeable = members.some((member) => !member.isImpaired && (hasTaken(member) || mayTake(member)));
   const holdsStage = ({ passesTurn = false, wasBroken, isUnfit }: Member) => passesTurn && !wasBroken && !isUnfit;
   return isTakeable ? members : members.map((member) => ({ ...member, holdsStage: holdsStage(member) }));
 }
