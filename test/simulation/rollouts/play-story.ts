@@ -57,6 +57,9 @@ class Performance {
   /** What lasts for weeks, at most one for each board. */
   readonly #spells = new Map<string, { readonly type: Spell; readonly end: () => unknown }>();
   readonly #pins = new Map<string, Release>();
+  /** The DaemonSets that no Project owns. */
+  readonly #unretired = new Set<string>();
+  #projectReference: object | undefined;
   #mode = 0;
   /** When the last mishap ends. */
   #calmMs = 0;
@@ -103,9 +106,14 @@ class Performance {
     if (isNeeded("device")) await fleet.apply("/apis/bramble.io/v1/devices", sensorDevice);
     if (typeof settings.care !== "string")
       await fleet.apply("/apis/bramble.io/v1/rolloutpolicies", policyOf(settings.care));
-    if (settings.project === undefined)
-      fleet.follow<DaemonSet>(paths.sets, ({ spec }) => observer.templateChanged(spec.template));
-    else fleet.follow<Project>(paths.projects, ({ spec }) => observer.templateChanged(spec.current?.template));
+    fleet.follow<DaemonSet>(paths.sets, ({ metadata: { name, ownerReferences = [] }, spec }, isGone) => {
+      if (settings.project === undefined) observer.templateChanged(spec.template);
+      this.#unretired[isGone || ownerReferences.length > 0 ? "delete" : "add"](name);
+    });
+    fleet.follow<Project>(paths.projects, ({ apiVersion, kind, metadata: { name, uid }, spec }) => {
+      observer.templateChanged(spec.current?.template);
+      this.#projectReference = { apiVersion, kind, name, uid, controller: true };
+    });
     fleet.follow<Pod>(paths.pods, (pod, isGone) => observer.podChanged(pod, isGone));
     fleet.follow<RolloutState>(paths.rollouts, ({ status }) => observer.rolloutChanged(status));
     for (const plan of boards) fleet.addBoard(plan, observer.boardAdded(plan));
@@ -178,6 +186,14 @@ class Performance {
     const written = writes === undefined ? release.services : changed.slice(0, -1).slice(0, writes);
     if (isApply)
       for (const service of written) await this.#fleet.apply(paths.sets, daemonSetOf(story, release, service));
+    if (isApply && writes === undefined) await this.#retireAllBut(release);
+  }
+
+  /** An apply hands the services that have left the file to the Project, and the leader deletes them later. */
+  async #retireAllBut({ services }: Release): Promise<void> {
+    const metadata = { ownerReferences: [this.#projectReference] };
+    for (const name of this.#unretired.difference(new Set(services.map(({ name }) => name))))
+      await this.#fleet.patch(`${paths.sets}/${name}`, { metadata });
   }
 
   #setValue(variant: object): Promise<void> {

@@ -1,5 +1,6 @@
 /** The boards of a story and their voter, in one process and in virtual time. */
 
+import { garbageCollectorController } from "#controllers/garbage-collector/reconcile.ts";
 import crypto from "node:crypto";
 import { rmSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
@@ -117,6 +118,10 @@ export class RolloutFleet implements Disposable {
     });
   }
 
+  patch(path: string, body: object): Promise<void> {
+    return this.#request({ method: "PATCH", path, contentType: "application/merge-patch+json", body });
+  }
+
   remove(path: string): Promise<void> {
     return this.#request({ method: "DELETE", path });
   }
@@ -139,7 +144,7 @@ export class RolloutFleet implements Disposable {
 
   async #request(request: ApiRequest): Promise<void> {
     const { status, body } = await this.#world.timeline.finish(this.#voter.api.request(request), requestMsMax);
-    const isGone = status === 404 && request.method === "DELETE";
+    const isGone = status === 404 && request.query === undefined;
     assert(status < 300 || isGone, `the API accepts ${request.method} ${request.path}: ${JSON.stringify(body)}`);
   }
 }
@@ -162,6 +167,7 @@ function lead(leader: SimulatedLeader, { settings }: Story): readonly Controller
     nodeLifecycleController(leader, leader.presence, hooks),
     taintEvictionController(leader, hooks),
     podGcController(leader),
+    ...(settings.project === undefined ? [] : [garbageCollectorController(leader, leader.kinds)]),
     serviceAccountController(leader, leader.caPem),
     ...extensions.flatMap(({ controllers }) => controllers),
     scheduler,
