@@ -55,6 +55,8 @@ function listUsedRevisions({ project, revisions, status, pods }: ProjectFacts): 
     ...pods.map(projectVersionOf),
     ...Array.from(readBoardPins(project).values(), ({ version }) => version),
     ...[status.good, ...(status.failures ?? []).map(({ returnsTo }) => returnsTo)].filter(Boolean),
+    // A board returns to the version that worked there if the wanted one cannot start.
+    ...(project.status.boards?.changing ?? []).flatMap(({ workedWith }) => workedWith ?? []),
   ]);
   const used = revisions.filter(({ version }) => versions.has(version));
   return new Set(used.map(({ version }) => version)).size === versions.size ? used : undefined;
