@@ -260,8 +260,9 @@ export class RevisionMaker {
         good: findTemplates(status?.good),
       }),
     };
+    // A removed service follows too. After an undo it would otherwise take a change for new that its siblings have given up.
     const results = await Promise.all(
-      listAppliedMembers(group).map((set) => {
+      group.members.values().map((set) => {
         const hashIn = (version: string | undefined) => group.findService(version, set.metadata.name)?.hash;
         const stamped: StampedWorkload = {
           workload: set,
