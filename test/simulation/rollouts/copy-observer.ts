@@ -37,20 +37,23 @@ export class CopyObserver {
       this.#fail("not applied", `${name} starts ${describeRun(run)}, which no complete apply has for it`);
     if (this.#wishes.listContaining(runs, this.#board).length === 0)
       this.#fail("mixture", `${name} runs ${listed}, which nobody has applied together`);
-    const shared = runs.filter(({ service }) => readsValues(service)).map(({ values }) => [values.mode, values.group]);
-    if (new Set(shared.map(String)).size > 1) this.#fail("mixture", `${name} runs ${listed}, with different values`);
+    const readers = runs.filter(({ service }) => readsValues(service));
+    // A service under a new name has no earlier values of its group, and so begins with those that the others wait for.
+    const groups = readers.filter(({ service }) => service.name === service.role).map(({ values }) => values.group);
+    if (new Set(readers.map(({ values }) => values.mode)).size > 1 || new Set(groups).size > 1)
+      this.#fail("mixture", `${name} runs ${listed}, with different values`);
     if (others.some(({ service }) => service.role === run.service.role))
       this.#fail("mixture", `${name} runs ${listed}, so one service twice`);
   }
 
-  /** At a pod's first start. `isStandIn`: the API does not know it. */
-  podBegan(run: Run, isStandIn: boolean): void {
+  /** At a pod's first start with these values. `isInTrouble`: the board may try whether its new value is the cause. */
+  began(run: Run, isInTrouble: boolean): void {
     const { service, values } = run;
     const last = this.#doubtful.get(service.name);
     this.#doubtful.delete(service.name);
     if (last !== undefined && describeRun(last) === describeRun(run))
       this.#fail("needless restart", `${this.#board.name} restarts ${describeRun(run)}, which has not changed`);
-    if (service.role !== "till" || isStandIn || values.own === this.#ownValues.at(-1)) return;
+    if (service.role !== "till" || isInTrouble || values.own === this.#ownValues.at(-1)) return;
     if (this.#ownValues.includes(values.own))
       this.#fail("value dropped", `${this.#board.name} starts ${describeRun(run)}, and so loses its own value`);
     this.#ownValues.push(values.own);

@@ -157,7 +157,7 @@ export function settingsOf(mode: number): object {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "settings" }, data };
 }
 
-function variantOf(name: string, nodes: string, data: Record<string, string>): object {
+function variantOf(name: string, nodes: string, data: Record<string, string>) {
   return {
     apiVersion: "v1",
     kind: "ConfigMap",
@@ -170,13 +170,15 @@ function variantOf(name: string, nodes: string, data: Record<string, string>): o
   };
 }
 
+export type Variant = ReturnType<typeof variantOf>;
+
 export const tokenVariant = variantOf("token", "token=given", { TOKEN: "secret" });
 
-export function groupVariantOf(value: number): object {
+export function groupVariantOf(value: number): Variant {
   return variantOf("large", "size=large", { GROUP: `${value}` });
 }
 
-export function ownVariantOf(board: string, value: number): object {
+export function ownVariantOf(board: string, value: number): Variant {
   return variantOf(board, `kubernetes.io/hostname=${board}`, { OWN: `${value}` });
 }
 

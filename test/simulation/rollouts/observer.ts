@@ -103,7 +103,8 @@ export class Observer {
   readonly #proved = new Set<string>();
   /** The pods that the API has shown as Ready. */
   readonly #ready = new Set<string>();
-  readonly #started = new Set<string>();
+  /** The own value with which each pod has last started. */
+  readonly #started = new Map<string, number>();
   /** The pods that are Ready at first, and then harm their board. */
   readonly #deceiving = new Set<string>();
   #template = "";
@@ -252,12 +253,13 @@ export class Observer {
   #runStarted(board: BoardRecord, run: Run): void {
     const { release, flaw, podUid, service } = run;
     if (board.outage !== undefined) board.outage.hasSuccessor = true;
-    if (this.#started.has(podUid)) return;
-    this.#started.add(podUid);
+    // A board's own value restarts the container within its pod.
+    if (this.#started.get(podUid) === run.values.own) return;
+    this.#started.set(podUid, run.values.own);
     if (flaw === "kills-board" || flaw === "cuts-link") this.#deceiving.add(podUid);
     this.lastChangeMs = this.#nowMs();
     this.#tell(`  ${board.plan.name} starts ${describeRun(run)}${flaw === undefined ? "" : ` (${flaw})`}`);
-    board.copy?.podBegan(run, !this.#podVersions.has(podUid));
+    board.copy?.began(run, flaw !== undefined || board.awaySinceMs !== undefined);
     if (flaw === undefined || defectOf(service, board.plan) || !this.hasWorked(board.plan.name)) return;
     board.tried.add(release);
     this.#checkStage(release);

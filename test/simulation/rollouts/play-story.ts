@@ -18,6 +18,7 @@ import {
   settingsOf,
   targetOf,
   tokenVariant,
+  type Variant,
 } from "./manifests.ts";
 import { Observer, type Violation } from "./observer.ts";
 import { type Deed, goesBack, type Release, type Spell, type Story } from "./story.ts";
@@ -59,6 +60,7 @@ class Performance {
   readonly #pins = new Map<string, Release>();
   /** The DaemonSets that no Project owns. */
   readonly #unretired = new Set<string>();
+  readonly #variants = new Set<string>();
   #projectReference: object | undefined;
   #mode = 0;
   /** When the last mishap ends. */
@@ -196,9 +198,13 @@ class Performance {
       await this.#fleet.patch(`${paths.sets}/${name}`, { metadata });
   }
 
-  #setValue(variant: object): Promise<void> {
+  /** Writes like `bramble values set`. The variant of an apply would belong to the code beside it. */
+  async #setValue(variant: Variant): Promise<void> {
+    const { name } = variant.metadata;
     this.#calmMs = Math.max(this.#calmMs, this.#nowMs);
-    return this.#fleet.apply(paths.values, variant);
+    if (this.#variants.has(name)) await this.#fleet.patch(`${paths.values}/${name}`, variant);
+    else await this.#fleet.create(paths.values, variant);
+    this.#variants.add(name);
   }
 
   async #beginSpell(type: Spell, name: string): Promise<void> {

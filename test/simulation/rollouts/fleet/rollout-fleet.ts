@@ -118,6 +118,10 @@ export class RolloutFleet implements Disposable {
     });
   }
 
+  create(path: string, body: object): Promise<void> {
+    return this.#request({ method: "POST", path, body });
+  }
+
   patch(path: string, body: object): Promise<void> {
     return this.#request({ method: "PATCH", path, contentType: "application/merge-patch+json", body });
   }
