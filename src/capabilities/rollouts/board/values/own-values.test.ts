@@ -171,6 +171,17 @@ it("takes back a value that cuts its link", async () => {
   expect([variables(), behind()]).toEqual(["LIMIT=3", ["was taken back, because the board lost its link"]]);
 });
 
+it("keeps a value although an outage ends just when the board has gone back", async () => {
+  await start({ container: { securityContext: { capabilities: { add: ["NET_ADMIN"] } } } });
+  send({ LIMIT: "1" });
+  await runs("LIMIT=1");
+  Object.assign(bench.world, { hasLink: () => false });
+  await runs("LIMIT=3");
+  Object.assign(bench.world, { hasLink: () => true });
+  await bench.pass(3 * steadyMs);
+  expect([variables(), isBlamed()]).toEqual(["LIMIT=1", false]);
+});
+
 it('waits for "not now"', async () => {
   bench.commands.isWell = false;
   await start({}, { "bramble.io/may-stop-command": "idle" });

@@ -16,7 +16,11 @@ const trialSchema = z.object({
    * Set when the service has failed with them. The board then runs the good values again, and blames the new ones only if
    * these work in the same `pods`. Otherwise the trial goes on, and `isInVain` keeps it from repeating that test there.
    */
-  failure: z.object({ cause: z.string(), pods: z.string(), isInVain: z.boolean() }).optional(),
+  failure: z
+    .object({ cause: z.string(), pods: z.string(), isInVain: z.boolean(), mayBeChance: z.boolean().optional() })
+    .optional(),
+  /** The link has once returned without these values. That may be chance, so they get a second try. */
+  isSuspect: z.boolean().optional(),
 });
 
 const refusalSchema = z.object({
@@ -39,7 +43,8 @@ export type ValuesState = z.infer<typeof valuesStateSchema>;
 
 /** How the service does with the values in force. `works`: it is Ready, but not for long enough to prove them. */
 export type Health =
-  { readonly type: "starting" | "works" | "steady" } | { readonly type: "fails"; readonly cause: string };
+  | { readonly type: "starting" | "works" | "steady" }
+  | { readonly type: "fails"; readonly cause: string; readonly isOfLink?: true };
 
 export interface ValuesFacts {
   /** Undefined while the slice does not say. */
@@ -117,10 +122,12 @@ function judgeTrial(state: ValuesState, { sent, pods, health, mayRestart }: Valu
   if (failure === undefined || failure.isInVain) {
     if (hasWorked) return { ...state, good: values, trial: undefined };
     if (health.type !== "fails" || failure?.pods === pods) return state;
-    return { ...state, trial: { values, failure: { cause: health.cause, pods, isInVain: false } } };
+    const mayBeChance = health.isOfLink === true && trial.isSuspect !== true;
+    return { ...state, trial: { values, failure: { cause: health.cause, pods, isInVain: false, mayBeChance } } };
   }
   if (health.type === "fails" || failure.pods !== pods)
     return { ...state, trial: { values, failure: { ...failure, isInVain: true } } };
+  if (failure.mayBeChance && health.type !== "starting") return { ...state, trial: { values, isSuspect: true } };
   if (!hasWorked) return state;
   const blamed = listDifferences(good, values).map((id) => [id, { value: values[id], cause: failure.cause, pods }]);
   return { ...state, trial: undefined, refused: { ...refused, ...Object.fromEntries(blamed) } };

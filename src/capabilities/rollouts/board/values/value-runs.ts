@@ -139,7 +139,8 @@ export class ValueRuns {
     if (hasLasted("unready", isRunning && !isReady, unreadyMsMax))
       return fails(`the pod was not Ready after ${unreadyMsMax / 1_000} s`);
     const isCutOff = !isLinked && mayAffectNetwork(pod);
-    if (hasLasted("away", isRunning && isCutOff, linkAwayMsMax)) return fails("the board lost its link");
+    if (hasLasted("away", isRunning && isCutOff, linkAwayMsMax))
+      return { ...fails("the board lost its link"), isOfLink: true };
     if (!isReady || isCutOff) return { type: "starting" };
     return { type: hasLasted(runs.map(({ id }) => id).join(), true, steadyMs) ? "steady" : "works" };
   }
