@@ -74,7 +74,7 @@ function inventSettings(dice: Dice, boardCount: number, isProject: boolean): Set
     hasHours: dice.chance(0.3),
     goesBack: dice.chance(0.85),
   };
-  const usual = isProject ? "gradual" : "plain";
+  const usual: Settings["care"] = isProject ? "gradual" : "plain";
   const care = dice.pick(["plain", usual, usual, "auto-rollback", "auto-rollback", policy, policy, "gradual"]);
   const surges = !isProject && dice.chance(0.15);
   const paces = boardCount > 15 ? (["10%", "25%", 8] as const) : ([1, 1, 2, "25%", "40%"] as const);

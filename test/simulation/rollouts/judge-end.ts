@@ -70,7 +70,8 @@ export function judgeBoards(end: End): Violation | undefined {
   );
   // A wait with a time limit is not the end yet.
   const isLasting = rollout?.needsAttention === true || (namesCause && !rollout?.message?.includes("waits up to"));
-  if (rollout?.phase === "Progressing" && !isLasting)
+  const isAllPinned = boards.every(({ pin }) => pin !== undefined) && rollout?.message?.includes("unpin");
+  if (rollout?.phase === "Progressing" && !isLasting && !isAllPinned)
     return { harm: "silent", message: `the rollout does not end, and asks for no help: ${rollout.message}` };
   return undefined;
 }

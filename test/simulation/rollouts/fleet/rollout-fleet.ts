@@ -1,6 +1,5 @@
 /** The boards of a story and their voter, in one process and in virtual time. */
 
-import { garbageCollectorController } from "#controllers/garbage-collector/reconcile.ts";
 import crypto from "node:crypto";
 import { rmSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
@@ -12,6 +11,7 @@ import { createTheftFinder } from "#capabilities/theft/leader/stolen-revisions.t
 import type { Controller } from "#client/controller.ts";
 import { BoardTurns } from "#controllers/daemon-set/board-turns.ts";
 import { daemonSetController } from "#controllers/daemon-set/reconcile.ts";
+import { garbageCollectorController } from "#controllers/garbage-collector/reconcile.ts";
 import { nodeIpamController } from "#controllers/node-ipam/reconcile.ts";
 import { nodeLifecycleController } from "#controllers/node-lifecycle/reconcile.ts";
 import { podGcController } from "#controllers/pod-gc/reconcile.ts";
