@@ -32,11 +32,16 @@ export function inventProject(dice: Dice, single: Story): Story {
     const release = last === undefined ? { ...draft, services } : changeServices(dice, draft, last, boards, waitsForDb);
     releases.push({ ...release, only: listAffected(release, boards, releases[0]) });
   }
+  const names = boards.slice(0, 2).map(({ name }) => name);
   const steps = single.steps.flatMap((step) => varyStep(dice, step, releases));
   const added = Array.from({ length: dice.pick([0, 1, 1, 2, 3]) }, (_, index) =>
     inventStep(dice, boards, dice.pick(steps).atMs, index),
   );
-  const all = [...steps, ...added].toSorted((one, other) => one.atMs - other.atMs);
+  // Chance alone would too rarely let a till be busy while only its siblings change.
+  const sales = steps
+    .filter((step) => step.type === "release" && releases[step.release]?.services[0]?.since === 0 && dice.chance(0.5))
+    .map(({ atMs }): Step => ({ type: "sale", atMs: atMs - secondMs, boards: names, forMs: 40 * secondMs }));
+  const all = [...steps, ...added, ...sales].toSorted((one, other) => one.atMs - other.atMs);
   return { ...single, boards, releases, steps: all };
 }
 
