@@ -7,6 +7,7 @@ import { projectVersionOf } from "#capabilities/rollouts/contract/projects/board
 import type { Project } from "#capabilities/rollouts/contract/projects/project.ts";
 import { listGlobalServices, type ProjectRevision } from "#capabilities/rollouts/contract/projects/revisions.ts";
 import type { RolloutStatus } from "#capabilities/rollouts/contract/rollout-state.ts";
+import { availableInMs } from "#controllers/pod-availability.ts";
 import { appNameLabel, keptSecretType } from "../../contract/annotations.ts";
 
 export interface ProjectFacts {
@@ -17,7 +18,11 @@ export interface ProjectFacts {
   readonly pods: readonly Pod[];
   /** The names of its services that are Jobs, which it does not list. */
   readonly jobs: readonly string[];
+  readonly nowMs: number;
 }
+
+/** Time for a board that has returned to report its pods, which the leader has made Ready again. */
+const reportMs = 10_000;
 
 export type Fate = "keep" | "release" | "delete";
 
@@ -47,7 +52,8 @@ export function planOwnedObjects<T extends ApiObject>(facts: ProjectFacts, owned
 }
 
 /** Lists the revisions whose version a board runs, or may have to run. Undefined if one of them is not known. */
-function listUsedRevisions({ project, revisions, status, pods }: ProjectFacts): ProjectRevision[] | undefined {
+function listUsedRevisions(facts: ProjectFacts): ProjectRevision[] | undefined {
+  const { project, revisions, status, pods } = facts;
   const current = revisions.find(({ number }) => number === project.spec.current?.revision);
   if (current === undefined || status?.version !== current.version) return undefined;
   const versions = new Set([
@@ -58,6 +64,22 @@ function listUsedRevisions({ project, revisions, status, pods }: ProjectFacts): 
     // A board returns to the version that worked there if the wanted one cannot start.
     ...(project.status.boards?.changing ?? []).flatMap(({ workedWith }) => workedWith ?? []),
   ]);
+  const returns = [
+    ...(project.status.boards?.changing ?? []).map(({ workedWith }) => workedWith),
+    ...(measureUntilSettled(facts) === 0 ? [] : [status.earlier]),
+  ];
+  for (const { version } of revisions) if (returns.includes(version)) versions.add(version);
   const used = revisions.filter(({ version }) => versions.has(version));
   return new Set(used.map(({ version }) => version)).size === versions.size ? used : undefined;
+}
+
+/**
+ * Time until no board can report that it has gone back from the good version, after which it would get the earlier one.
+ * Undefined while a pod of the good version is not Ready, as on a board that is away.
+ */
+export function measureUntilSettled({ status, pods, nowMs }: ProjectFacts): number | undefined {
+  const waitsMs = pods
+    .filter((pod) => projectVersionOf(pod) === status?.good)
+    .map((pod) => availableInMs(pod, reportMs / 1_000, nowMs));
+  return waitsMs.includes(undefined) ? undefined : Math.max(0, ...waitsMs.map(Number));
 }

@@ -22,8 +22,10 @@ import type { ControllerContext } from "#client/controller-context.ts";
 import { defineController, watch } from "#client/define-controller.ts";
 import { objectKey } from "#client/object-cache.ts";
 import { indexByControllerUid } from "#controllers/indexes.ts";
+import { epochMs } from "#lib/dates.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
-import { planOwnedObjects } from "./plan.ts";
+import { measureUntilSettled, planOwnedObjects } from "./plan.ts";
 
 const ownedResources: readonly AnyResource[] = [
   daemonSetResource,
@@ -50,8 +52,10 @@ function listOwnerKeys({ object }: { readonly object: ApiObject }): string[] {
   return owner?.kind === projectResource.kind ? [`${object.metadata.namespace}/${owner.name}`] : [];
 }
 
+const readNeeds = ({ metadata, status }: Project) => [metadata.generation, status.boards?.changing];
+
 export function retiredServicesController(context: ControllerContext): Controller {
-  const { client, informers } = context;
+  const { client, informers, clock } = context;
   const projects = informers.for(projectResource).cache;
   const pods = informers.for(podResource).cache.indexBy(listKeysOfPod);
   const jobs = informers.for(jobResource).cache.indexBy(listKeysOfJob);
@@ -72,34 +76,37 @@ export function retiredServicesController(context: ControllerContext): Controlle
       status: listOwned(rolloutStateResource, project)[0]?.status,
       pods: pods.get(key),
       jobs: jobs.get(key).flatMap(({ metadata }) => metadata.labels?.[appNameLabel] ?? []),
+      nowMs: epochMs(clock.now()),
     };
     const fates = planOwnedObjects(facts, [...owned.keys()]);
-    return Array.from(owned, ([object, resource]) => ({ object, resource, fate: fates.get(object) })).filter(
-      ({ fate }) => fate !== "keep",
-    );
+    const changes = Array.from(owned, ([object, resource]) => ({ object, resource, fate: fates.get(object) }));
+    const hasRetired = changes.some(({ object }) => object.metadata.labels?.[appNameLabel] !== undefined);
+    const delayMs = hasRetired ? measureUntilSettled(facts) : undefined;
+    const outcome: Outcome = delayMs ? { kind: "after", delayMs } : done;
+    return { changes: changes.filter(({ fate }) => fate !== "keep"), outcome };
   }
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const cached = projects.get(key);
-    if (cached === undefined || planChanges(cached).length === 0) return done;
+    if (cached === undefined) return done;
+    const { changes, outcome } = planChanges(cached);
+    if (changes.length === 0) return outcome;
     // An apply writes the Project first, but the caches of the other kinds may be ahead of this one.
     const project = await client.find(projectResource, cached.metadata, signal);
-    for (const { object, resource, fate } of project === undefined ? [] : planChanges(project)) {
+    for (const { object, resource, fate } of project === undefined ? [] : planChanges(project).changes) {
       const { uid, ownerReferences = [] } = object.metadata;
       const metadata = { uid, ownerReferences: ownerReferences.filter(({ controller }) => !controller) };
       if (fate === "delete") await client.remove(resource, object, { propagationPolicy: "Background" }, signal);
       else await client.mergePatch(resource, object.metadata, { metadata }, signal);
     }
-    return done;
+    return outcome;
   }
 
   return defineController(context, {
     name: "retired-services",
     watches: [
       watch(informers.for(projectResource), (change) =>
-        change.type === "updated" && change.old.metadata.generation === change.object.metadata.generation
-          ? []
-          : [change.key],
+        change.type === "updated" && sameJson(readNeeds(change.old), readNeeds(change.object)) ? [] : [change.key],
       ),
       ...[...ownedResources, controllerRevisionResource, rolloutStateResource].map((resource: AnyResource) =>
         watch(informers.for(resource), listOwnerKeys),
