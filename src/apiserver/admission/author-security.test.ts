@@ -123,3 +123,20 @@ it("counts the added variables of such a pod as its values", async () => {
   const labelled = await patch(`${sets}/till`, { metadata: { labels: { team: "a" } } });
   expect([written.status, renamed.status, labelled.status]).toEqual([403, 403, 200]);
 });
+
+it("lets that user neither add variables through the fleet's record, nor choose a Project's revision", async () => {
+  const added = [{ container: "c", kind: "Secret", name: "mine", key: "LD_PRELOAD" }];
+  const annotations = { "bramble.io/values-record": JSON.stringify({ first: "", seen: {}, added }) };
+  await create(sets, daemonSet(root), administrator);
+  const recorded = await patch(`${sets}/till`, { metadata: { annotations } });
+  expect(recorded.status).toBe(200);
+  expect.soft(JSON.stringify(recorded.body)).not.toContain("LD_PRELOAD");
+
+  const projects = "/apis/bramble.io/v1/namespaces/shop/projects";
+  const spec = (revision: number) => ({ current: { revision, template: { spec: podSpec() } } });
+  await create(projects, { metadata: { name: "shop" }, spec: spec(2) }, administrator);
+  expect(await patch(`${projects}/shop`, { spec: spec(1) })).toMatchObject({
+    status: 200,
+    body: { spec: { current: { revision: 2 } } },
+  });
+});

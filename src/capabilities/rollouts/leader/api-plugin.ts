@@ -23,10 +23,10 @@ import { copyMark, turnOrder } from "../contract/projects/membership.ts";
 import { projectResource } from "../contract/projects/project.ts";
 import { buildsAnnotation } from "../contract/revision-builds.ts";
 import { trialAnnotation } from "../contract/trial.ts";
-import { pinStampAnnotation } from "../contract/values/stamped-copies.ts";
+import { pinStampAnnotation, valuesRecord } from "../contract/values/stamped-copies.ts";
 import { checkPinnedTemplates, completePins } from "./pins/admission.ts";
 import { forgetUndoOnApply, recordTemplateAuthor } from "./record-author.ts";
-import { refuseSteeredService } from "./steered-services.ts";
+import { keepCurrentRevision, refuseSteeredService } from "./steered-services.ts";
 import { stopQuestionRules } from "./stop-question-rules.ts";
 import { hasValuesOfOtherBoards } from "./values/board-access.ts";
 import { authorizeVariantWrite, validateVariantMetadata } from "./values/check-variants.ts";
@@ -48,6 +48,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
   ],
   admission: {
     afterDefaults: [
+      keepCurrentRevision,
       keepStampOnReplace,
       completePins,
       recordTemplateAuthor,
@@ -73,6 +74,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
     turnOrder.key,
     undoneAnnotation,
     valuesDifferAnnotation,
+    valuesRecord.key,
     workedWithAnnotation,
   ],
   clusterRoles: [

@@ -1,14 +1,16 @@
-/** Refuses to pin, pause or approve one service of a Project, whose boards follow only the Project's annotations. */
+/** Lets users steer a Project only by its annotations: not by those of one service, and not by its `spec.current`. */
 
 import { ApiError } from "#api/api-error.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { composeProjectLabel, projectNameFromKey } from "#api/rules/applications/application-ref.ts";
 import { pinnedBoards } from "#api/rules/daemon-set/board-pins.ts";
 import { forbidden } from "#api/validation/cause.ts";
-import type { AdmissionRequest, ValidatingStep } from "#apiserver/admission/admission.ts";
+import { isWithinNamespace } from "#api/within-namespace.ts";
+import type { AdmissionRequest, MutatingStep, ValidatingStep } from "#apiserver/admission/admission.ts";
 import { objectKey } from "#apiserver/storage/object-key.ts";
+import { sameJson } from "#lib/same-json.ts";
 import { approvedAnnotation, pausedAnnotation } from "../contract/annotations.ts";
-import { projectResource } from "../contract/projects/project.ts";
+import { type Project, projectResource } from "../contract/projects/project.ts";
 
 /** The field manager of the pins that the leader copies from a Project. */
 export const pinCopyManager = "project-pins";
@@ -39,6 +41,18 @@ export const refuseSteeredService: ValidatingStep = ({ fleet }, request) => {
     const why = `${name} is a service of the application ${application}, which rolls out as a whole: use \`${command}\``;
     throw ApiError.invalid(resource, name, [forbidden(`metadata.annotations[${change.key}]`, why)]);
   });
+};
+
+/** An earlier revision would reach the boards without the checks of a pin or an undo. An exported manifest still applies. */
+export const keepCurrentRevision: MutatingStep = (_, request) => {
+  const { subresource, object, oldObject, identity, query, settle, warn } = request;
+  const hasAllRights = identity.groups.includes("system:masters") && !isWithinNamespace(query);
+  if (!isProjectRequest(request) || subresource || hasAllRights) return object;
+  const { current: given, ...applied } = (object as Project).spec;
+  const current = (oldObject as Project | undefined)?.spec.current;
+  if (given === undefined || sameJson(given, current)) return object;
+  warn("spec.current is ignored, because only the fleet sets it: use `bramble rollout undo`");
+  return settle({ ...object, spec: { ...applied, ...(current && { current }) } } as Project);
 };
 
 export function isProjectRequest({ resource: { group, plural } }: AdmissionRequest): boolean {
