@@ -8,7 +8,7 @@ import { formatBoardNames } from "#lib/board-names.ts";
 import { UsageError } from "#lib/errors.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { poll } from "#lib/poll.ts";
-import { valuesWarnings } from "../contract/annotations.ts";
+import { rollbackWarnings, valuesWarnings } from "../contract/annotations.ts";
 import { compareServices, describeServiceChanges, findReplacedRevision } from "../contract/history/project-history.ts";
 import {
   createProjectReader,
@@ -64,7 +64,8 @@ export function createProjectPrinter(rollout: NamedRollout, watch: boolean): Pro
     const [project, view] = printBoards === undefined ? await readSettled() : [given, await readView(given)];
     const subject = `application "${nameApplication(project)}"`;
     printBoards ??= createProgressPrinter(rollout, watch, subject);
-    for (const workload of view.workloads)
+    // After an undo, the values of the failed revision are still stored, and are not what went wrong.
+    for (const workload of rollbackWarnings(project).length > 0 ? [] : view.workloads)
       for (const warning of valuesWarnings(workload).filter((each) => !warned.has(each))) {
         warned.add(warning);
         io.err(`Warning: ${workload.metadata.name}: ${warning}\n`);
