@@ -3,6 +3,7 @@
  * changes. The leader then adopts the pods with their pins and values (`docs/design/projects.md`).
  */
 
+import { z } from "zod";
 import { apiPath, pathOfObject } from "#api/api-path.ts";
 import { applyManager } from "#api/requests/apply-object.ts";
 import { findObject, listObjects, mergePatch, readObject } from "#api/requests/plain-objects.ts";
@@ -28,6 +29,8 @@ import { findKeptFiles, keepFirstFiles, nameFirstFiles } from "./keep-files.ts";
 
 /** The next apply may overwrite what this manager has written. */
 const asPatch = { fieldManager: "bramble-patch" };
+
+const onDeleteSchema = z.object({ updateStrategy: z.object({ type: z.literal("OnDelete") }) });
 
 export async function createProjects(send: SendRequest): Promise<void> {
   const lists = ["daemonsets", "deployments"].map((resource) =>
@@ -90,6 +93,9 @@ async function createProject(send: SendRequest, services: readonly PlainObject[]
   const settings = uniteSettings(sets);
   if (first === undefined) return;
   if (settings === undefined) return warnOfServices(send, sets, "their policies differ: give them one");
+  // A Project would replace the pods that wait for their deletion.
+  if (sets.some(({ spec }) => onDeleteSchema.safeParse(spec).success))
+    return warnOfServices(send, sets, "one of them has the update strategy OnDelete");
   const { namespace } = first.metadata;
   const name = readKey(first);
   const path = apiPath({ resource: "projects", namespace, name });

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
 import { applyObject } from "#api/requests/apply-object.ts";
 import { mergePatch } from "#api/requests/plain-objects.ts";
 import type { SendRequest } from "#api/send-request.ts";
@@ -179,6 +180,15 @@ it("leaves a project whose services have different policies", async () => {
   expect((await get(project)).code).toBe(404);
   expect(await fleet.base.events("NoProject")).toContainEqual(expect.stringContaining("their policies differ"));
   expect((await get(`${sets}/till`)).metadata.annotations).toMatchObject(careful);
+});
+
+it("leaves a project with a service whose pods wait for their deletion", async () => {
+  await applyService("till", "v1");
+  const spec = { updateStrategy: { type: "OnDelete", rollingUpdate: null } };
+  await fleet.small.client.mergePatch(daemonSetResource, { name: "till", namespace: "default" }, { spec });
+  await composeProjects.migrateState(fleet.small.client);
+  expect((await get(project)).code).toBe(404);
+  expect(await fleet.base.events("NoProject")).toContainEqual(expect.stringContaining("OnDelete"));
 });
 
 it("leaves an apply alone that was interrupted during the upgrade's trial", async () => {

@@ -8,6 +8,7 @@ import { isSidecar } from "#api/kinds/pod-state.ts";
 import type { PodStatus } from "#api/kinds/pod-status.ts";
 import { isConditionTrue } from "#api/meta/condition.ts";
 import { hasStopOrder } from "#api/rules/container-order.ts";
+import { dependencyWaitReason } from "#api/rules/pod-health.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { crashesMax } from "../../contract/trial.ts";
 import { mayAffectNetwork } from "../plan.ts";
@@ -136,7 +137,9 @@ export class ValueRuns {
     if (hasLasted("unfit", unfit !== undefined, stuckMsMax))
       return fails(`the container ${unfit?.name} could not be started`);
     const isRunning = runs.some(({ state }) => state === "running");
-    if (hasLasted("unready", isRunning && !isReady, unreadyMsMax))
+    // A trial must end, because the rollout's deadline rests meanwhile.
+    const isHeld = containerStatuses.some(({ state }) => state.waiting?.reason === dependencyWaitReason);
+    if (hasLasted("unready", (isRunning || isHeld) && !isReady, unreadyMsMax))
       return fails(`the pod was not Ready after ${unreadyMsMax / 1_000} s`);
     const isCutOff = !isLinked && mayAffectNetwork(pod);
     if (hasLasted("away", isRunning && isCutOff, linkAwayMsMax))
