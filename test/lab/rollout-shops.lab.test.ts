@@ -109,7 +109,9 @@ it("a bad revision is rolled back whole after one board", async () => {
   await waitForPhase("Undone");
   await expect(shops.user.bramble("rollout status app/shop")).rejects.toThrow(/revision 3 failed on b\d+: .*till/);
   await expectServices((board) => (leftBehind.includes(board) ? first : second));
-  const restarted = (await shops.listStarts()).filter((start) => !starts.includes(start));
+  const restarted = (await shops.listStarts()).filter(
+    (start) => !starts.includes(start) && !start.includes("_sandbox_"),
+  );
   expect(restarted).toEqual([expect.stringContaining("db"), expect.stringContaining("till")]);
   expect(new Set(restarted.map((start) => start.split(" ")[0])).size).toBe(1);
 });
