@@ -114,7 +114,8 @@ it("prunes a removed Secret only when the service's old pod has gone, or with th
 it("leaves the services of a profile that this apply does not choose", async () => {
   changeFiles(home, file(web, "  tool: {image: tool, profiles: [tools]}\n"));
   expect((await bramble("apply --profile tools")).out).toContain("deployment.apps/tool created");
-  expect(changes((await bramble("apply")).out)).toEqual([]);
+  // The Project names the kept files, which have the chosen profiles.
+  expect(changes((await bramble("apply")).out)).toEqual(["project.bramble.io/shop configured"]);
 });
 
 it("does not move a service away from the folder that it uses in place", async () => {
@@ -359,7 +360,7 @@ async function applyAsUser(apiGroups: readonly string[]) {
 
 it("applies nothing for an account that may not write NetworkPolicies", async () => {
   changeFiles(home, file(web));
-  expect(await applyAsUser(["", "apps"])).toMatchObject({
+  expect(await applyAsUser(["", "apps", "bramble.io"])).toMatchObject({
     code: 1,
     out: "",
     err: expect.stringContaining("ask for the right to write NetworkPolicies"),

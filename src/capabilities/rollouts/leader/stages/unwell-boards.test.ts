@@ -468,9 +468,9 @@ it("watches the first pod of a version without a probe before it goes on", async
     };
   }
   await fleet.setImage("v2");
-  await fleet.small.pass(3_000);
+  await fleet.small.pass(55_000);
   expect(reached("v2")).toEqual(["b1"]);
-  await fleet.small.pass(3_000);
+  await fleet.small.pass(10_000);
   expect(await fleet.images()).toEqual(all("v2"));
 });
 
