@@ -121,8 +121,13 @@ export class ValueRuns {
     const { conditions, initContainerStatuses = [], containerStatuses = [] } = this.#statuses.get(uid) ?? {};
     const fails = (cause: string) => ({ type: "fails", cause }) as const;
     const isReady = isConditionTrue(conditions, "ContainersReady");
+    const held = containerStatuses
+      .filter(({ state }) => state.waiting?.reason === dependencyWaitReason)
+      .map(({ name }) => name);
     for (const { name, role, state, attempt, boardRestarts, exitCode, wasStopped } of isReady ? [] : runs) {
-      const hasCrashed = state === "exited" && !wasStopped && (role === "app" || exitCode !== 0);
+      // After a power cut, an ended container may only wait for its dependency.
+      const hasEnded = state === "exited" && !wasStopped && !held.includes(name);
+      const hasCrashed = hasEnded && (role === "app" || exitCode !== 0);
       // One crash fewer than a rollout allows, so that the value is taken back first.
       const isLoop = attempt - boardRestarts + Number(hasCrashed) >= crashesMax - 1;
       if (hasCrashed && (isLoop || hasLasted(`${name} ${attempt}`, exitCode !== 0, stuckMsMax)))
@@ -138,8 +143,7 @@ export class ValueRuns {
       return fails(`the container ${unfit?.name} could not be started`);
     const isRunning = runs.some(({ state }) => state === "running");
     // A trial must end, because the rollout's deadline rests meanwhile.
-    const isHeld = containerStatuses.some(({ state }) => state.waiting?.reason === dependencyWaitReason);
-    if (hasLasted("unready", (isRunning || isHeld) && !isReady, unreadyMsMax))
+    if (hasLasted("unready", (isRunning || held.length > 0) && !isReady, unreadyMsMax))
       return fails(`the pod was not Ready after ${unreadyMsMax / 1_000} s`);
     const isCutOff = !isLinked && mayAffectNetwork(pod);
     if (hasLasted("away", isRunning && isCutOff, linkAwayMsMax))

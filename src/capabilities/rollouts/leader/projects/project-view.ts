@@ -34,10 +34,16 @@ export function projectView(group: ProjectGroup, set: DaemonSet, nodes: Readonly
     });
   }
 
-  const changesNothing = (version: string, good: string | undefined) =>
-    group.listServices(version)?.length === 0 ||
-    (group.findRevision(good) !== undefined &&
-      nodes.values().every((node) => group.listChangedOn(node, good, version).length === 0));
+  function changesNothing(version: string, good: string | undefined): boolean {
+    if (group.listServices(version)?.length === 0) return true;
+    if (group.findRevision(good) === undefined) return false;
+    const isUnchanged = (node: Node) => group.listChangedOn(node, good, version).length === 0;
+    const free = [...nodes.values()].filter(({ metadata }) => !view.pins.has(metadata.name));
+    // If all its boards are pinned, a version waits for one of them.
+    const runsUnpinned = free.some((node) => group.listServicesOn(version, node)?.length);
+    return (runsUnpinned ? free : [...nodes.values()]).every(isUnchanged);
+  }
+
   return { ...view, membersFor, changesNothing };
 }
 
