@@ -116,7 +116,7 @@ it("does not say that a container is up while its board is offline", async () =>
     watch: (...given) => real.watch(...given),
     request: async (request) => (request.path === overviewPath ? { status: 200, body } : real.request(request)),
   };
-  expect(await run("-p shop ps probe")).toMatch(/ probe +Board offline \(last known: \w+\) +b1\n$/);
+  expect(await run("-p shop ps probe")).toMatch(/ probe +Board offline \(last known: \w+\) +b1 +1\n$/);
 });
 
 it("works for a user of one namespace, and down deletes only the volumes that Docker would", async () => {
