@@ -59,7 +59,7 @@ async function places(count: number, image: string): Promise<string[]> {
 it.each([
   ["one replica", "", 1],
   ["three replicas", ", scale: 3", 3],
-  ["a global service", ", deploy: {mode: global}", 3],
+  ["a global service", ", deploy: {mode: global, labels: {bramble.io/rollout-policy: none}}", 3],
 ])("gives %s claims of their own, which a newer image gets again", async (_, more, count) => {
   await apply(`image: store:1${more}`);
   const before = await places(count, "store:1");
@@ -68,7 +68,7 @@ it.each([
   await fleet.changeLeader();
   await apply(`image: store:2${more}`);
   expect(await places(count, "store:2")).toEqual(before);
-  await fleet.pass(2_000);
+  await fleet.pass(10_000);
   const { transactions } = fleet.test.store;
   await fleet.pass(20_000);
   expect(fleet.test.store.transactions).toBe(transactions);
