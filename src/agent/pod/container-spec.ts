@@ -1,10 +1,10 @@
 /** Converts a pod's containers into container specs for the engine. Pure. */
 
-import { templateHashLabel } from "#api/rules/deployment/names.ts";
-import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
 import type { Container } from "#api/kinds/container.ts";
 import { runtimeHandlerAnnotation } from "#api/kinds/node/runtime-class.ts";
 import type { Pod } from "#api/kinds/pod.ts";
+import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
+import { templateHashLabel } from "#api/rules/deployment/names.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { pauseImage } from "../pause-image/pause-name.ts";
 import type { RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../ports/runtime.ts";

@@ -1,14 +1,22 @@
 /** Serves the logs of all container runs on a board, including those of removed containers. */
-import { type LogClock, measureRunAges, readLogClock } from "../logs/log-ages.ts";
-import { readLogPart } from "../logs/read-log-part.ts";
+
 import { messageOf } from "#lib/errors.ts";
 import type { StreamRequest } from "#protocol/board-stream.ts";
 import type { StreamEndpoint } from "#protocol/board-streams/stream-endpoint.ts";
-import { type BoardRun, boardRunSchema, type RunFilter, isOfWorkload, isRunOfNamespace, runsMax } from "#protocol/log-runs.ts";
+import {
+  type BoardRun,
+  boardRunSchema,
+  isOfWorkload,
+  isRunOfNamespace,
+  type RunFilter,
+  runsMax,
+} from "#protocol/log-runs.ts";
 import { isEngineAway } from "../engine/engine-away.ts";
 import { listKeptFiles } from "../logs/kept-files.ts";
+import { type LogClock, measureRunAges, readLogClock } from "../logs/log-ages.ts";
 import { readLogFiles } from "../logs/log-file.ts";
 import { readLogMetadata } from "../logs/logged-container.ts";
+import { readLogPart } from "../logs/read-log-part.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { StreamContext } from "./stream-context.ts";
 import { StreamRefusal } from "./stream-refusal.ts";
@@ -57,7 +65,17 @@ export async function serveRun(
 /** Reads a run's log from the engine, or else from the kept files: a container being removed has no log in the engine. */
 async function* readRunLog(
   context: StreamContext,
-  { namespace, namespaceCreatedMs, pod, run, timestamps, tailLines, sinceMs, sinceAgeMs, untilAgeMs }: Request<"logRun">,
+  {
+    namespace,
+    namespaceCreatedMs,
+    pod,
+    run,
+    timestamps,
+    tailLines,
+    sinceMs,
+    sinceAgeMs,
+    untilAgeMs,
+  }: Request<"logRun">,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const isMeant = (each: BoardRun) =>
@@ -67,7 +85,8 @@ async function* readRunLog(
   let hasLines = false;
   let refusal = "";
   try {
-    const lines = container && readLogPart((options) => context.runtime.logs(container.id, options, signal), part, context.clock);
+    const lines =
+      container && readLogPart((options) => context.runtime.logs(container.id, options, signal), part, context.clock);
     for await (const bytes of lines ?? []) {
       hasLines = true;
       yield bytes;

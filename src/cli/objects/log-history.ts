@@ -65,7 +65,12 @@ export async function findLogHistory(
 }
 
 /** Lists the runs on the chosen boards, oldest first, and the boards that needed more than `answerMs`. Warns of gaps. */
-export async function listRuns(session: ObjectSession, words: readonly string[], flags: HistoryFlags, answerMs?: number) {
+export async function listRuns(
+  session: ObjectSession,
+  words: readonly string[],
+  flags: HistoryFlags,
+  answerMs?: number,
+) {
   const { io, namespace = "" } = session;
   const answers = await Promise.all(
     words.map(async (word) => {
@@ -96,7 +101,9 @@ export async function findStoredLogs(
 ): Promise<readonly LogRun[]> {
   const { runs: wanted } = await listRuns(session, [word], flags);
   // Take each container's last run in the latest pod, or with `--previous` the one before.
-  const last = wanted.toSorted((one, other) => (one.podCreatedMs ?? one.startMs) - (other.podCreatedMs ?? other.startMs)).at(-1);
+  const last = wanted
+    .toSorted((one, other) => (one.podCreatedMs ?? one.startMs) - (other.podCreatedMs ?? other.startMs))
+    .at(-1);
   const ofLastPod = Map.groupBy(
     wanted.filter(({ pod }) => pod === last?.pod),
     ({ container }) => container,
@@ -148,7 +155,9 @@ async function printRuns(
     [out, left] = ["", left - bytes.length];
   };
   try {
-    for await (const { time, text, run } of mergeByTime(runs, (each) => readRunLines(session, each, { tailLines: flags.tail, ...range() }))) {
+    for await (const { time, text, run } of mergeByTime(runs, (each) =>
+      readRunLines(session, each, { tailLines: flags.tail, ...range() }),
+    )) {
       const isInRange = run.ageMs !== undefined || time <= until;
       const isWanted = isInRange && (search === undefined || text.toLowerCase().includes(search));
       if (isWanted) out += `${prefix(run)}${flags.timestamps ? `${time} ` : ""}${text}\n`;
@@ -229,7 +238,12 @@ async function* readRunLines(session: ObjectSession, run: LogRun, part: Query): 
 function fixTimeRange({ io }: ObjectSession, { sinceMs: since, until }: HistoryFlags) {
   const sinceMs = since && io.nowMs() - since;
   const untilMs = until && io.nowMs() - until;
-  return () => ({ sinceMs, untilMs, sinceAgeMs: sinceMs && io.nowMs() - sinceMs, untilAgeMs: untilMs && io.nowMs() - untilMs });
+  return () => ({
+    sinceMs,
+    untilMs,
+    sinceAgeMs: sinceMs && io.nowMs() - sinceMs,
+    untilAgeMs: untilMs && io.nowMs() - untilMs,
+  });
 }
 
 function toQuery(values: Query): Record<string, string> {

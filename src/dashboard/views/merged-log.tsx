@@ -87,11 +87,7 @@ export function MergedLog({ name, namespace, workloads, board, containers, names
   return (
     <>
       <div class="log-head">
-        <Filter
-          label="Search this log"
-          value={wanted}
-          onChange={filter}
-        />
+        <Filter label="Search this log" value={wanted} onChange={filter} />
         <button
           type="button"
           class="button"

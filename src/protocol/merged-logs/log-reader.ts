@@ -138,7 +138,11 @@ export class LogReader {
   async #readOn(source: LogSource, { previous, mustOverlap }: { previous: boolean; mustOverlap: boolean }) {
     const { options, emit } = this.#context;
     const tailLines = options.maySkip ? options.tailLines : undefined;
-    const count = await this.#read(source, { follow: false, previous, tailLines, ...this.#findStart() }, { mustOverlap });
+    const count = await this.#read(
+      source,
+      { follow: false, previous, tailLines, ...this.#findStart() },
+      { mustOverlap },
+    );
     if (count === "gap") return false;
     this.#isFlooding = tailLines !== undefined && count >= tailLines;
     if (this.#isFlooding) await emit([{ source, time: this.#position.time, text: floodNote }]);

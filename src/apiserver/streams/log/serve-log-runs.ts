@@ -1,19 +1,19 @@
 /** `/bramble/v1/namespaces/<namespace>/logs`: lists the logs on the boards, including deleted pods', or reads one. */
 
-import { epochMs } from "#lib/dates.ts";
 import type { ServerResponse } from "node:http";
 import { z } from "zod";
 import { ApiError } from "#api/api-error.ts";
 import { namespaceResource } from "#api/kinds/namespace.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { parseTime } from "#api/meta/time.ts";
+import { epochMs } from "#lib/dates.ts";
 import { inParallel } from "#lib/in-parallel.ts";
 import {
+  type BoardRun,
   boardRunsSchema,
   isRunOfNamespace,
   type LogRun,
   type LogRuns,
-  type BoardRun,
   runFilterSchema,
   runQuerySchema,
   runsMax,

@@ -52,7 +52,8 @@ export function planServiceUndo({ entry, namespace, revision, live, manifest }: 
       `revision ${revision?.number} of ${name} cannot be brought back, because its files are not kept: apply the earlier Compose file`,
     );
   const digest = exact === undefined ? readAppliedDigest(workload) : entry.digest;
-  const lifecycle = exact && revision && listGlobalServices(revision.template).find((each) => each.name === name)?.lifecycle;
+  const lifecycle =
+    exact && revision && listGlobalServices(revision.template).find((each) => each.name === name)?.lifecycle;
   const { metadata, ...data } = Object(exact?.data);
   const annotations = {
     ...metadata?.annotations,

@@ -184,7 +184,10 @@ export class LocalRollback {
     this.#isSavingDelayed = false;
     const saving = { histories: this.#histories, nowMs: epochMs(clock.now()), wait };
     const groups = await Promise.all(
-      listGroups(this.#pods, this.#sets).map(async (group) => ({ ...group, saved: await chooseGoodPods(group, saving) })),
+      listGroups(this.#pods, this.#sets).map(async (group) => ({
+        ...group,
+        saved: await chooseGoodPods(group, saving),
+      })),
     );
     const isUp = this.#isLinked();
     this.#wasEverLinked ||= isUp;

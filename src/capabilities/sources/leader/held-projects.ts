@@ -3,9 +3,9 @@
  * files, the project is *held*: it stays as it was applied, so that an upgrade restarts and prunes nothing. Pure.
  */
 
-import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
 import { projectNameFromKey } from "#api/rules/applications/application-ref.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
+import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
 import { templateAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { appNameLabel } from "#capabilities/compose/contract/annotations.ts";
 import { lifecycleAnnotation } from "#capabilities/compose/contract/lifecycle.ts";

@@ -41,7 +41,10 @@ it.each([
 const policyKey = "bramble.io/rollout-policy";
 
 function convertGlobal(labels: Readonly<Record<string, object>>) {
-  const services = Object.entries(labels).map(([name, own]) => [name, { image: name, deploy: { mode: "global" }, ...own }]);
+  const services = Object.entries(labels).map(([name, own]) => [
+    name,
+    { image: name, deploy: { mode: "global" }, ...own },
+  ]);
   const { find } = converted(JSON.stringify({ services: Object.fromEntries(services) }));
   return { project: find("Project", "home"), till: find("DaemonSet", "till") };
 }
@@ -60,9 +63,9 @@ it.each([
 });
 
 it("refuses global services with different policies, and names them", () => {
-  expect(() => convertGlobal({ till: withPolicy("careful"), db: withPolicy("none"), screen: withPolicy("careful") })).toThrow(
-    /"careful" for (till, screen|screen, till).* write one value/,
-  );
+  expect(() =>
+    convertGlobal({ till: withPolicy("careful"), db: withPolicy("none"), screen: withPolicy("careful") }),
+  ).toThrow(/"careful" for (till, screen|screen, till).* write one value/);
 });
 
 it("gives a project without global services no policy", () => {
