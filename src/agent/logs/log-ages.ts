@@ -18,7 +18,7 @@ export function readLogClock(clock: Clock): LogClock {
  * The time between the dates of two events. Time that the clock has skipped does not count, and across a step back none
  * does. So in doubt a line seems younger than it is, and `--since` shows it.
  */
-export function measurePassedMs(earlierMs: number, laterMs: number, { steps }: LogClock): number {
+function measurePassedMs(earlierMs: number, laterMs: number, { steps }: LogClock): number {
   let passedMs = laterMs - earlierMs;
   if (passedMs < 0) return passedMs < -disorderMsMax ? 0 : passedMs;
   for (const { fromMs, lengthMs } of steps)

@@ -100,7 +100,7 @@ function listLatestPods(pods: readonly Pod[]): readonly Pod[] {
 
 type AwaitedState = Pick<StartDependency, "state" | "container">;
 
-export function hasState(pod: Pod, { state, container }: AwaitedState): boolean {
+function hasState(pod: Pod, { state, container }: AwaitedState): boolean {
   // A stopped pod stays Ready, so that nothing takes it for broken.
   if (state !== "completed" && isStoppedByOrder(pod)) return false;
   if (state === "healthy") return isConditionTrue(pod.status.conditions, "Ready");
@@ -116,7 +116,7 @@ function isStoppedByOrder(pod: Pod): boolean {
   );
 }
 
-export function hasFailed(pod: Pod, { state, container }: AwaitedState): boolean {
+function hasFailed(pod: Pod, { state, container }: AwaitedState): boolean {
   if (isStoppedByOrder(pod)) return false;
   if (isFailing(pod) || listExitCodes(pod, container).some((code) => code !== 0)) return true;
   return state === "healthy" && findCondition(pod.status.conditions, healthyCondition)?.status === "False";

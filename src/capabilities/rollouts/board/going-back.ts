@@ -28,12 +28,12 @@ import {
   type PodHistory,
   planLocalRollback,
   sumUpStandings,
-  type Verdict,
 } from "./plan.ts";
 import { type Group, isChanged, listGroups } from "./pod-groups.ts";
 import { PodHistories } from "./pod-histories.ts";
 import type { SavedSet, SavedSets, Sets } from "./saved-sets.ts";
 import { standInUid } from "./stand-in-uid.ts";
+import type { Verdict } from "./standing.ts";
 
 const checkMs = 3 * pulseMs;
 

@@ -1,6 +1,5 @@
 /** Decides when a board falls back to the last good pods of a group by itself, and when that fallback ends. Pure. */
 
-import { z } from "zod";
 import type { Container } from "#api/kinds/container.ts";
 import type { Pod } from "#api/kinds/pod.ts";
 import { boardRestartsOf } from "#api/kinds/pod-disruption.ts";
@@ -23,6 +22,7 @@ import {
 } from "../contract/trial.ts";
 import { findSaved, type Group, isChanged, isSameVersion, listAbsentServices, projectOfPod } from "./pod-groups.ts";
 import type { SavedSet } from "./saved-sets.ts";
+import type { Standing, Verdict } from "./standing.ts";
 
 /** How long the link must be down before a rollback. A change of leader or a voter's restart takes less time. */
 export const linkAwayMs = 45_000;
@@ -38,39 +38,6 @@ export const linkAwayAgainMs = linkAwayMs + linkBackMs;
 export const clearedMs = 300_000;
 /** If a connected board has no pod of a group for this long, the group no longer targets the board. */
 export const unwantedMs = 120_000;
-
-const verdictSchema = z.object({
-  /** The uid of the new pod that was rolled back. */
-  uid: z.string(),
-  /** The uids of the other new pods, which end with it. */
-  siblings: z.array(z.string()).optional(),
-  /** Why the board stopped the pod. */
-  cause: z.string(),
-  /** The pod's `status.reason`. Absent until it is known whether stopping the pod has restored the connection. */
-  reason: z.enum([wentBackReason, wentBackInVainReason]).optional(),
-  brokeLink: z.boolean().optional(),
-});
-export type Verdict = z.infer<typeof verdictSchema>;
-
-/**
- * The board's rollback state for one DaemonSet, which it saves before acting on it. Apart from the stand-in, all
- * DaemonSets of a group have the same.
- */
-export const standingSchema = z.object({
-  /** Whether a replacement pod is expected: the group's last pods here were still being tested, or were outdated. */
-  expectsSuccessor: z.boolean(),
-  hasStandIn: z.boolean(),
-  /** The number of fallback pods started so far. It gives each of them a different uid. */
-  standIns: z.number(),
-  verdict: verdictSchema.optional(),
-  /** The version whose end has once brought the link back. It stays on trial here, even if it passes its rollout. */
-  suspect: z.string().optional(),
-  /** The services that did not work, or had no pod, beside the good pods. They say nothing against a new version. */
-  broken: z.array(z.string()).optional(),
-});
-export type Standing = z.infer<typeof standingSchema>;
-
-export const firstStanding: Standing = { expectsSuccessor: false, hasStandIn: false, standIns: 0 };
 
 /** The input for one group's rollback decision. No duration reaches back before the start of this process. */
 export interface GroupFacts extends Group {

@@ -4,7 +4,7 @@ import type { SavedStore } from "#agent/ports/slice-store.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
 import { type GoodPod, goodPodDigest, goodPodSchema } from "./good-pod.ts";
-import { firstStanding, type Standing, standingSchema } from "./plan.ts";
+import { firstStanding, type Standing, standingSchema } from "./standing.ts";
 
 export interface SavedSet {
   readonly good: GoodPod;

@@ -118,7 +118,7 @@ async function readRunning(send: SendRequest, workload: PlainObject, board?: str
   const project = projectOfSet(workload);
   const stateName =
     project === undefined ? rolloutStateName(workload.kind.toLowerCase(), name) : rolloutStateName("project", project);
-  const state = await findObject(send, `/apis/bramble.io/v1/namespaces/${namespace}/rolloutstates/${stateName}`);
+  const state = await findObject(send, apiPath({ resource: "rolloutstates", namespace, name: stateName }));
   return {
     pods,
     nodes: new Map(nodes.map((node) => [node.metadata.name, node])),

@@ -12,9 +12,9 @@ import { type LeftBehind, listLeftBehind, summarizeLeftBehind } from "../../cont
 import type { RolloutReader } from "../stages/rollout-reader.ts";
 
 /** A DaemonSet's condition, present only while boards are left behind. */
-export const leftBehindCondition = "BoardsLeftBehind";
+const leftBehindCondition = "BoardsLeftBehind";
 
-export function withLeftBehindCondition(
+function withLeftBehindCondition(
   status: DaemonSetStatus,
   behind: readonly LeftBehind[],
   nowMs: number,
@@ -35,7 +35,7 @@ export function withLeftBehindCondition(
 }
 
 /** The text of an event, because `kubectl describe` shows no conditions of a DaemonSet. Offline, busy or pinned boards are none. */
-export function describeLastingTrouble(behind: readonly LeftBehind[]): string | undefined {
+function describeLastingTrouble(behind: readonly LeftBehind[]): string | undefined {
   const lasting = behind.filter(({ reason }) => !["Offline", "Busy", "Pinned"].includes(reason));
   return lasting.length === 0
     ? undefined

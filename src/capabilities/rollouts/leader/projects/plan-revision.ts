@@ -56,7 +56,7 @@ export function readCandidate(group: ProjectGroup, deployments: readonly Deploym
   return { applied, services: byName(services), replicated: byName(replicated) };
 }
 
-export function toCandidate({ applied, replicated, template }: ProjectRevision): Candidate {
+function toCandidate({ applied, replicated, template }: ProjectRevision): Candidate {
   return { applied, replicated, services: listGlobalServices(template) };
 }
 
