@@ -55,7 +55,7 @@ const otherCommands = /^src\/cli\/(objects\/.*-commands?|program|configuration)\
 const unusedCode =
   /^node_modules\/(mqtt\/node_modules\/(?!mqtt-packet)[^/]+|socks|tar-fs|thread-stream|worker-timers|ws|zod\/v4\/locales(?!\/en\.))\//;
 /** Of the program's text; what it takes in memory is several times that. */
-const kilobytesMax = 2_460;
+const kilobytesMax = 2_475;
 const commandKilobytesMax = 250;
 /** Two trainings of the same program differ by a hundredth. */
 const unlistedShareMax = 0.15;

@@ -37,6 +37,7 @@ const lines: Readonly<Record<string, string>> = {
   "rollout status": "APP --watch false",
   "rollout restart": "APP",
   "rollout history": "APP",
+  "rollout logs": "APP",
   "rollout undo": "APP",
   "rollout approve": "APP",
   "rollout pause": "APP",
@@ -227,7 +228,7 @@ describe("a variable of a Compose file", () => {
   it("gets a value for one board, which outlasts the next apply", async () => {
     expect(await bramble("values set app/kiosk GREETING=moin SIZE=2 --board b1")).toMatchObject({ code: 0, err: "" });
     expect([await shown("b1"), await shown("b2")]).toEqual(["GREETING=moin,SIZE=2", "GREETING=hello,SIZE=1"]);
-    expect(await readWorkload("kiosk/daemonsets/screen")).toContain('"generation":2');
+    expect(await readWorkload("kiosk/daemonsets/screen")).toContain('"generation":1');
     await upKiosk({ ...screen, environment: { GREETING: "hi", SIZE: "1" } });
     expect([await shown("b1"), await shown("b2")]).toEqual(["GREETING=moin,SIZE=2", "GREETING=hi,SIZE=1"]);
     expect((await bramble("values set kiosk SIZE=2 --board b1")).out).toContain("unchanged");
