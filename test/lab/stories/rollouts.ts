@@ -18,6 +18,9 @@ const script = "echo reading bus $BUS; test $BUS = 1 || exit 3; exec sleep 86400
 /** An update would watch its first pod for a minute without a probe. */
 const probed = { readinessProbe: { exec: { command: ["true"] }, periodSeconds: 2 } };
 
+/** The first board switches, sees three crashes, and switches back. */
+const twoTurnsMs = 300_000;
+
 export async function rolloutsStory(lab: Lab): Promise<void> {
   await Promise.all([undoBadVersion(lab), passBrokenBoard(lab), passBusyBoard(lab), passPinnedBoard(lab)]);
 }
@@ -117,7 +120,7 @@ async function undoBadVersion(lab: Lab): Promise<void> {
   await eventually(async () => {
     const { status } = await client.get(rolloutStateResource, { namespace, name: "project.rollouts" });
     expect(status?.phase, status?.message).toBe("Undone");
-  });
+  }, twoTurnsMs);
   expect(await listOtherPods()).toEqual(others);
   const onFirst = (await user.readyPods(6)).filter(({ spec }) => spec.nodeName === "b2");
   expect(onFirst.map(({ spec }) => spec.containers[0]?.name).sort()).toEqual(["logger", "sensor"]);
