@@ -56,7 +56,14 @@ export async function changeVariables(
   });
   const time = new Date(session.io.nowMs()).toISOString();
   const updates = new Map<PlainObject, Update[]>();
-  let isChanged = false;
+  const written = new Set<string>();
+  const send = async (change: ObjectChange, note = "") => {
+    const shown = await sendChange(session, change);
+    if (shown === undefined) return;
+    // Several variables may change one object.
+    if (change.type !== "update" || !written.has(shown)) session.io.out(`${shown} ${outcomes[change.type]}${note}\n`);
+    written.add(shown);
+  };
   for (const step of steps) {
     const ref = step.decision.stored?.ref;
     const absent = ref && { ...ref, namespace: session.namespace ?? "", base: undefined, variants: [] };
@@ -64,7 +71,7 @@ export async function changeVariables(
     for (const change of planVariable({ ...step, family, time })) {
       if (change.type === "update" && change.target.kind === step.object.kind)
         updates.set(step.object, [...(updates.get(step.object) ?? []), change]);
-      else if (await sendChange(session, change)) isChanged = true;
+      else await send(change);
     }
     if (step !== steps.at(-1)) families = await readVariableSources(session);
   }
@@ -72,9 +79,9 @@ export async function changeVariables(
   for (const [workload, own] of updates) {
     const note = workload.kind === "CronJob" || hasStampedValues(workload) ? "" : rolloutNote;
     if (note !== "") rolledOut.add(workload);
-    if (await sendChange(session, combineUpdates(workload, own), note)) isChanged = true;
+    await send(combineUpdates(workload, own), note);
   }
-  if (isChanged) {
+  if (written.size > 0) {
     for (const warning of new Set(steps.flatMap(listWarnings))) session.io.err(`Warning: ${warning}\n`);
     return announceChange(session, [...new Set(steps.map(({ object }) => object))], selector, rolledOut);
   }
@@ -94,6 +101,8 @@ function listWarnings({ object, edit, decision }: Pick<VariablePlanInput, "objec
     `${edit.name} has moved to ${source}: make the same change in your manifest or chart, or its next apply fails`,
   ];
 }
+
+const outcomes = { create: "created", update: "changed", delete: "deleted" };
 
 const rolloutNote = ": this rolls out to all boards, and later values restart only their own boards";
 
@@ -128,8 +137,11 @@ function combineUpdates(workload: PlainObject, updates: readonly Update[]): Obje
   );
 }
 
-/** Uses the field managers of `bramble create` and `bramble set`, so that the next apply has no conflict. */
-async function sendChange(session: ObjectSession, change: ObjectChange, note = ""): Promise<boolean> {
+/**
+ * Returns the object's name, unless nothing has changed. Uses the field managers of `bramble create` and `bramble set`, so
+ * that the next apply has no conflict.
+ */
+async function sendChange(session: ObjectSession, change: ObjectChange): Promise<string | undefined> {
   const { apiVersion, kind, name = "" } = change.type === "create" ? nameObject(change.object) : change.target;
   const target = { kind: session.kinds.kindOfObject(apiVersion, kind), name };
   if (change.type === "create") {
@@ -139,11 +151,9 @@ async function sendChange(session: ObjectSession, change: ObjectChange, note = "
   else {
     const update = (current: PlainObject) => parsePlainObject(change.change(structuredClone(current)));
     const { isChanged } = await changeObject(session, target, { fieldManager: "bramble-set", dryRun: false }, update);
-    if (!isChanged) return false;
+    if (!isChanged) return undefined;
   }
-  const outcome = { create: "created", update: "changed", delete: "deleted" }[change.type];
-  session.io.out(`${formatKindAndName(kind, name)} ${outcome}${note}\n`);
-  return true;
+  return formatKindAndName(kind, name);
 }
 
 function nameObject(object: object) {
