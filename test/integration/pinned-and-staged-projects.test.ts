@@ -133,6 +133,23 @@ it("shows one table and one number, and approves all services at once", async ()
   });
 });
 
+it("does not wait for the boards on which a revision changes nothing", async () => {
+  await fleet.setPolicy({
+    stages: [{ name: "first", count: 1, waitSeconds: 2 }, { name: "rest" }],
+    deadlineSeconds: 30,
+  });
+  await up({ till: "till:1" }, { policy: "careful" });
+  await fleet.small.pass(35_000);
+  await run("label board b2 shop=north");
+  expect(await run("values set app/shop A=1 B=2 --boards shop=north")).toMatch(
+    /^(?!.*secret\S+ changed).*north created/s,
+  );
+  await fleet.small.pass(8_000);
+  expect(await status()).toMatch(
+    /changed till\nBoards run revision 1 on 3, revision 2 on 1\napplication "shop" successfully rolled out\n$/,
+  );
+});
+
 it("never reports the success of the previous revision", async () => {
   await up({ till: "till:1", db: "db:1", report: "report:1" });
   await run("label board b2 shop=north");

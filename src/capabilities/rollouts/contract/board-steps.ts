@@ -55,7 +55,16 @@ export function boardSteps({ set, nodes, pods, status, events = [], isAway }: St
   // The last stage is left out: it is watched for minutes after the workload counts as rolled out.
   const pins = findPinsInForce(set, pods, () => true);
   const members = nodes.filter((node) => !pins.has(node.metadata.name) && decidePlacement(set, node) === "run");
-  const hasLaterStage = members.some((node) => !admitted.has(node.metadata.name));
+  const { observedGeneration, updatedNumberScheduled, desiredNumberScheduled } = set.status;
+  const isReached = observedGeneration === set.metadata.generation && updatedNumberScheduled === desiredNumberScheduled;
+  // A Project counts such a board as updated, although it is in no stage.
+  const isUnchanged = (node: Node) =>
+    hasStages &&
+    isReached &&
+    !isAway(node) &&
+    !admitted.has(node.metadata.name) &&
+    byBoard.get(node.metadata.name)?.every((pod) => versionOfPod(pod) !== version);
+  const hasLaterStage = members.some((node) => !admitted.has(node.metadata.name) && !isUnchanged(node));
   const openStage = hasStages && hasLaterStage ? known.stages?.find(({ passed }) => !passed) : undefined;
   const pinned = nodes.flatMap((node): NodeStep | [] => {
     const { name } = node.metadata;
@@ -90,6 +99,7 @@ export function boardSteps({ set, nodes, pods, status, events = [], isAway }: St
         return why === undefined ? { node: name, step: "done" } : { node: name, step: "switching", why };
       }
       if (isAway(node)) return { node: name, step: "owed" };
+      if (isUnchanged(node)) return { node: name, step: "done", why: "this revision changes nothing there" };
       if (hasStages && !admitted.has(name)) return { node: name, step: "waiting", why: "its stage has not begun" };
       return { node: name, ...stepFromPods(own, version, events) };
     })

@@ -156,7 +156,7 @@ export function projectTurnsController(
       };
       return projectStatus.write(project, { ...counts, boards, brokenServices: entries }, 0, signal);
     }
-    const outcome = await turns.carryOut(subject, plan, signal);
+    const outcome = await turns.carryOut(subject, countUnchangedBoards(group, plan, templateHash(set)), signal);
     const delayMs = shortestWaitMs([...waitsMs, recheckMs, outcome.kind === "after" ? outcome.delayMs : undefined]);
     return delayMs === undefined ? done : { kind: "after", delayMs };
   }
@@ -179,4 +179,19 @@ export function projectTurnsController(
     ],
     reconcile,
   });
+}
+
+/** A board on which the current version changes nothing gets its label only when it is good. Nobody needs to wait for that. */
+function countUnchangedBoards(group: ProjectGroup, plan: DaemonSetPlan, current: string): DaemonSetPlan {
+  const unchanged = plan.boards.filter(
+    ({ node, placement, away, updated, target }) =>
+      placement === "run" &&
+      !away &&
+      updated !== undefined &&
+      !target.isCurrent &&
+      !target.isPinned &&
+      group.listChangedOn(node, target.hash, current).length === 0,
+  );
+  const { updatedNumberScheduled = 0 } = plan.status;
+  return { ...plan, status: { ...plan.status, updatedNumberScheduled: updatedNumberScheduled + unchanged.length } };
 }
