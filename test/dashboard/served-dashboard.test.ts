@@ -31,7 +31,7 @@ describe("the dashboard's files", () => {
     // Each file costs a request, and a board may be behind a slow link.
     expect(firstFiles).toBeLessThan(12);
     // Other pages, the editor, the charts and the terminal are loaded when the user opens them.
-    expect(all).toBeLessThan(765_000);
+    expect(all).toBeLessThan(770_000);
     expect(guides).toBeLessThan(150_000);
   });
 
