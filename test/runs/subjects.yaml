@@ -48,7 +48,7 @@ remote-access:
   - test/lab/remote-access.*
 rollouts:
   - test/{lab,simulation/rollouts}/rollout*
-  - test/integration/pinned-*
+  - test/integration/{pinned,project}-*
   - test/lab/guides.*
 sites:
   - test/simulation/sites/**
