@@ -25,6 +25,14 @@ import { askVoter, fixtures, unpackFixture } from "./stored-fleet.ts";
 const formats = readdirSync(fixtures).filter((name) => name.startsWith("format-"));
 const { signal } = new AbortController();
 
+const isFirstFiles = ({ metadata }: Loose) => metadata.name.endsWith("-compose-file-first");
+
+function withoutFirstTrust({ managedFields, annotations, ...metadata }: Loose) {
+  const { "bramble.io/trusted-files": text = "{}", ...others } = annotations ?? {};
+  const trust = Object.entries(JSON.parse(text)).filter(([name]) => !isFirstFiles({ metadata: { name } }));
+  return { ...metadata, annotations: others, trust };
+}
+
 /** The objects as readers get them, and the formats in which they are stored. */
 async function readState({ store }: MigratedState) {
   const { items } = await store.reader.range({ prefix: "/registry/" });
@@ -33,7 +41,14 @@ async function readState({ store }: MigratedState) {
     // The migration writes a Project and its services at its own time.
     const isWritten = rest.kind === "Project" || metadata.annotations?.[appliedAnnotation] !== undefined;
     const volatile = isWritten && { uid: undefined, creationTimestamp: undefined, managedFields: undefined };
-    return { ...rest, metadata: { ...metadata, ...volatile, resourceVersion: undefined } };
+    // The files of a first revision, and the record of their trust, depend on new uids.
+    const { uid, creationTimestamp, managedFields, ownerReferences, ...lasting } = metadata;
+    const own = isFirstFiles({ metadata })
+      ? lasting
+      : rest.kind === "Namespace"
+        ? withoutFirstTrust(metadata)
+        : metadata;
+    return { ...rest, metadata: { ...own, ...volatile, resourceVersion: undefined } };
   });
   const stored = [...new Set(items.map(({ value }) => splitStoredLines(value).format))];
   return { objects, formats: stored, record: (await store.reader.get(formatKey))?.value };
@@ -72,7 +87,7 @@ describe.each(formats)("%s", (format) => {
     const after = await migrate(dataDir);
     const isService = ({ kind, metadata }: ApiObject) =>
       ["DaemonSet", "Deployment"].includes(kind) && metadata.labels?.[composeProjectLabel] !== undefined;
-    const isOther = (object: ApiObject) => object.kind !== "Project" && !isService(object);
+    const isOther = (object: ApiObject) => object.kind !== "Project" && !isService(object) && !isFirstFiles(object);
     expect(after.objects.filter(isOther)).toEqual(before.objects.filter(isOther));
     const readSpecs = (objects: readonly Loose[]) => objects.filter(isService).map(({ spec }) => spec);
     expect(readSpecs(after.objects)).toEqual(readSpecs(before.objects));
