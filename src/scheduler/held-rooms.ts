@@ -2,12 +2,14 @@
  * Keeps the room of a pod that has ended for its successor (`docs/design/controllers.md`). A room is what the old pod
  * had, so holding it takes nothing from other pods.
  */
+
 import { daemonSetResource } from "#api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "#api/kinds/apps/stateful-set.ts";
 import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodActive, isPodFinished } from "#api/kinds/pod-state.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { affectsPlacement } from "#api/rules/daemon-set/placement.ts";
 import { podOwner } from "#api/rules/pod-owner.ts";
 import { hasHostPortConflict } from "#api/rules/scheduling/host-port-conflict.ts";
@@ -121,6 +123,7 @@ export class HeldRooms {
       .filter(({ isTooSmall }) => !(isTooSmall && hasOwnRoom))
       .map((room) => room.pod)
       .filter((ended) => priorityOf(ended) >= priorityOf(pod) && ![own, ...arriving].includes(successionOf(ended)))
+      .filter((ended) => !isOfSameProject(ended, pod))
       .filter((ended) => hasSpace(ended, node, pods) && !hasHostPortConflict(ended, pods));
   }
 
@@ -241,4 +244,10 @@ function unsettledIndexKeys(pod: Pod): readonly string[] {
 function placedReplicaIndexKeys(pod: Pod): readonly string[] {
   if (pod.spec.nodeName === undefined || !isPodActive(pod) || podOwner(pod)?.resource === "daemonsets") return [];
   return [successionOf(pod) ?? []].flat();
+}
+
+/** The services of a Project change together, so a renamed one may need the room that its old name had. */
+function isOfSameProject({ metadata: one }: Pod, { metadata: other }: Pod): boolean {
+  const project = one.labels?.[podProjectLabel];
+  return project !== undefined && project === other.labels?.[podProjectLabel] && one.namespace === other.namespace;
 }

@@ -3,10 +3,10 @@
 import { appendFile } from "node:fs/promises";
 import type { Page } from "playwright-core";
 import { afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { hasStopOrder } from "#api/rules/container-order.ts";
 import { templateVersion } from "#api/rules/deployment/template-text.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
-import { podProjectLabel } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { makeDeployment } from "#test/support/client/objects.ts";
 import { sampleWorkload } from "#test/support/dashboard/sample-messages.ts";
 import { encodeKeptFiles } from "#test/support/kept-files.ts";

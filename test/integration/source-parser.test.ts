@@ -28,7 +28,7 @@ it("the process finds the objects and the mistakes, and is started only after a 
     "shop/compose.yaml": "services: {web: {image: web:$TAG, cgroup_parent: a}}",
     "shop/.env": "TAG=1",
   });
-  expect(await fleet.round()).toMatch(/^Synced: .* 5 objects\. .*shop\/compose.yaml:1: cgroup_parent has no effect/);
+  expect(await fleet.round()).toMatch(/^Synced: .* 6 objects\. .*shop\/compose.yaml:1: cgroup_parent has no effect/);
   await fleet.round();
   expect(starts).toBe(1);
   changeFiles(fleet.home, { "shop/.env": "T G=1" });

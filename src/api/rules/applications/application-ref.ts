@@ -4,6 +4,9 @@ import { UsageError } from "#lib/errors.ts";
 /** On every object of a Compose project; an apply prunes by it. */
 export const composeProjectLabel = "bramble.io/compose-project";
 
+/** Set by the fleet on a pod of a global service: the name of its Project. */
+export const podProjectLabel = "bramble.io/project";
+
 export const workloadResourceNames = ["deployments", "daemonsets", "statefulsets", "jobs", "cronjobs"] as const;
 
 export interface ApplicationGroup {

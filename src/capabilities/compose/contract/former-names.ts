@@ -2,11 +2,11 @@
 
 import { z } from "zod";
 import { listObjects } from "#api/requests/plain-objects.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
 import { allPortsAnnotation } from "#api/services/all-ports.ts";
-import { podProjectLabel } from "#capabilities/rollouts/contract/projects/membership.ts";
 import { appNameLabel, projectLabel } from "./annotations.ts";
 import { readSiblingGroups, type SiblingGroup, siblingNames } from "./siblings.ts";
 import { readProjectLabel } from "./workload-data.ts";

@@ -92,7 +92,6 @@ it("starts a renamed service after the end of its old pod, also when the renamin
 it.each([
   ["a claim", "data:/data", "", "the claim data", "deployment"],
   ["a folder of the board", "/srv/db:/data", "", "the host path /srv/db", "deployment"],
-  ["the folder of a global service", "/srv/db:/data", "deploy: {mode: global}", "the host path /srv/db", "daemonset"],
 ])("waits on %s while the old service is not pruned, and says what to do", async (_, mount, more, data, kind) => {
   await apply([service("db", mount, more)], " --field-manager other");
   await waitUntilRunning("db");
@@ -101,6 +100,15 @@ it.each([
   expect(wait).toContain(data);
   expect(wait).toContain(`\`bramble delete ${kind}/db -n shop\``);
   await bramble(/`bramble (.*?)`/.exec(wait)?.[1] ?? "");
+  await waitUntilRunning("postgres");
+  expect(starts).toEqual(["db", "postgres"]);
+});
+
+it("gives the folder of a global service to its successor in one turn, even if the old service is not pruned", async () => {
+  await apply([service("db", "/srv/db:/data", "deploy: {mode: global}")], " --field-manager other");
+  await waitUntilRunning("db");
+  await apply([service("postgres", "/srv/db:/data", "deploy: {mode: global}")], " --force-conflicts");
+  expect(await readWait("postgres")).toBeUndefined();
   await waitUntilRunning("postgres");
   expect(starts).toEqual(["db", "postgres"]);
 });

@@ -6,6 +6,7 @@ import { type SliceView, viewSlice } from "#agent/slice/slice-view.ts";
 import { type Pod, podSchema } from "#api/kinds/pod.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import { nextVersionAnnotation, referencesOf } from "#api/pod-references.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { containerOrderAnnotation } from "#api/rules/container-order.ts";
 import { selectsPod } from "#api/rules/network-policy/pod-isolation.ts";
 import { boardLabel } from "#api/volume-names.ts";
@@ -14,7 +15,7 @@ import { contentVersion } from "#lib/content-version.ts";
 import { memoize } from "#lib/memoize.ts";
 import { apiObject, type SliceObject, sliceKey } from "#protocol/board-link.ts";
 import { stopRequestAnnotation } from "../contract/not-now-names.ts";
-import { podProjectLabel, projectVersionLabel, turnOrder } from "../contract/projects/membership.ts";
+import { projectVersionLabel, turnOrder } from "../contract/projects/membership.ts";
 import { trialAnnotation } from "../contract/trial.ts";
 import { isStandIn } from "./stand-in-uid.ts";
 

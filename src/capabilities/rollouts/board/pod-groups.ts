@@ -2,9 +2,10 @@
 
 import type { Pod } from "#api/kinds/pod.ts";
 import { controllerOf } from "#api/meta/owner.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
 import { serviceOfPod } from "../contract/projects/board-copies.ts";
-import { copyMark, podProjectLabel } from "../contract/projects/membership.ts";
+import { copyMark } from "../contract/projects/membership.ts";
 import type { SavedSet, Sets } from "./saved-sets.ts";
 
 export interface Group {

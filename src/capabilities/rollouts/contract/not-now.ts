@@ -14,6 +14,7 @@ import { isPodActive, isTerminating } from "#api/kinds/pod-state.ts";
 import { findCondition } from "#api/meta/condition.ts";
 import { type AnnotatedObject, defineJsonAnnotation } from "#api/meta/json-annotation.ts";
 import { commandAdvice, parseAnnotatedCommand } from "#api/rules/annotated-command.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { isStoppedForValues } from "#api/rules/changed-values.ts";
 import { parseDurationMs } from "#lib/duration-text.ts";
 import { lifetimes } from "#lib/lifetimes.ts";
@@ -32,7 +33,6 @@ import {
   type RestartQuestion,
   stopRequestAnnotation,
 } from "./not-now-names.ts";
-import { podProjectLabel } from "./projects/membership.ts";
 
 export interface StopQuestion {
   readonly container: string;

@@ -9,6 +9,7 @@ import { isNodeReady, type Node, nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "#api/kinds/pod-state.ts";
 import { controllerOf } from "#api/meta/owner.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { restartingAnnotation } from "#api/rules/changed-values.ts";
 import { hashLabel, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
 import { revisionHistoryKey } from "#api/rules/deployment/names.ts";
@@ -40,7 +41,6 @@ import {
   withoutStop,
 } from "../contract/not-now.ts";
 import { stopRequestAnnotation } from "../contract/not-now-names.ts";
-import { podProjectLabel } from "../contract/projects/membership.ts";
 import { projectResource } from "../contract/projects/project.ts";
 import type { RolloutReader } from "./stages/rollout-reader.ts";
 import { daemonSetView, deploymentView, statefulSetView } from "./stages/views.ts";

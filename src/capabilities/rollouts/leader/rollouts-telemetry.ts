@@ -7,7 +7,7 @@ import { podResource } from "#api/kinds/pod.ts";
 import { isTerminating } from "#api/kinds/pod-state.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
-import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { composeProjectLabel, podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { indexByControllerUid } from "#controllers/indexes.ts";
 import type { TelemetryTopic } from "#protocol/telemetry/topics.ts";
 import type { RolloutTelemetry } from "#protocol/telemetry/workload-telemetry.ts";
@@ -21,7 +21,6 @@ import { boardSteps, markLeftBehind } from "../contract/board-steps.ts";
 import { findMainFailure } from "../contract/failure-text.ts";
 import { listLeftBehind } from "../contract/left-behind.ts";
 import { listBoardCopies, readBrokenServices } from "../contract/projects/board-copies.ts";
-import { podProjectLabel } from "../contract/projects/membership.ts";
 import { type Project, projectResource } from "../contract/projects/project.ts";
 import {
   listUnappliedServices,

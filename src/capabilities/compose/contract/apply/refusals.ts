@@ -54,7 +54,7 @@ export async function refuseWithoutProject(
   );
   const refusal = isServed
     ? project && (await findRefusal(session, project, fieldManager))
-    : "the voter that answers has an earlier release than this command: first run `bramble upgrade`";
+    : "the voter that answers does not know the kind Project: first run `bramble upgrade`";
   if (refusal !== undefined) throw new ComposeError(at, `nothing is applied, because ${refusal}`);
 }
 

@@ -13,7 +13,7 @@ import { serviceResource } from "#api/kinds/service.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
 import type { AnyResource, Resource } from "#api/resource.ts";
-import { podProjectLabel } from "#capabilities/rollouts/contract/projects/membership.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { type Project, projectResource } from "#capabilities/rollouts/contract/projects/project.ts";
 import { readProjectRevision } from "#capabilities/rollouts/contract/projects/revisions.ts";
 import { rolloutStateResource } from "#capabilities/rollouts/contract/rollout-state.ts";

@@ -8,6 +8,7 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { containersOf, isPodActive } from "#api/kinds/pod-state.ts";
 import type { PodStatus } from "#api/kinds/pod-status.ts";
 import { addedSourcesSchema } from "#api/rules/added-variables.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { msUntilNextInterval, pulseMs } from "#lib/clock.ts";
 import { contentVersion } from "#lib/content-version.ts";
 import { epochMs } from "#lib/dates.ts";
@@ -17,7 +18,6 @@ import { sameJson } from "#lib/same-json.ts";
 import { type SliceObject, sliceKey } from "#protocol/board-link.ts";
 import { isRefusal } from "../../contract/not-now.ts";
 import { hasStopQuestion } from "../../contract/not-now-names.ts";
-import { podProjectLabel } from "../../contract/projects/membership.ts";
 import { buildOwnValuesCondition, nameSentValues, type SentValues } from "../../contract/values/own-values.ts";
 import { askContainer, limitOf, WaitRecord } from "../ask-container.ts";
 import {

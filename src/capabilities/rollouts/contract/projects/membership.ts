@@ -27,9 +27,6 @@ export function projectOfSet({ kind, metadata: { labels, annotations } }: Marked
     : undefined;
 }
 
-/** Set by the fleet on a pod of a global service: the name of its Project. */
-export const podProjectLabel = "bramble.io/project";
-
 /** Set by the fleet on a pod of a global service: the version of the Project that its board runs. */
 export const projectVersionLabel = "bramble.io/project-version";
 

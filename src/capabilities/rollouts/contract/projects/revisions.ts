@@ -5,13 +5,13 @@ import type { ControllerRevision } from "#api/kinds/apps/controller-revision.ts"
 import type { DaemonSet } from "#api/kinds/apps/daemon-set.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import { defineJsonAnnotation } from "#api/meta/json-annotation.ts";
-import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
+import { composeProjectLabel, podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
 import { globalServicesAnnotation } from "#api/rules/manifests/kept-versions.ts";
 import { templateOf } from "#api/rules/template-revision.ts";
 import { lifetimes } from "#lib/lifetimes.ts";
 import { memoize } from "#lib/memoize.ts";
-import { appliedAnnotation, podProjectLabel, readAppliedDigest } from "./membership.ts";
+import { appliedAnnotation, readAppliedDigest } from "./membership.ts";
 import { appliedShape, type Project } from "./project.ts";
 
 const serviceVersionSchema = z.object({

@@ -7,6 +7,7 @@ import type { Pod } from "#api/kinds/pod.ts";
 import { isTerminating } from "#api/kinds/pod-state.ts";
 import { type PodTemplateSpec, podTemplateSpecSchema } from "#api/kinds/pod-template.ts";
 import { resolvePercent } from "#api/meta/int-or-string.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
 import { type BoardPin, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { hashLabel, templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
@@ -17,7 +18,6 @@ import { canonicalJson } from "#lib/canonical-json.ts";
 import { lifetimes } from "#lib/lifetimes.ts";
 import { lifecycleKey } from "../../contract/annotations.ts";
 import { projectVersionOf, serviceOfPod } from "../../contract/projects/board-copies.ts";
-import { podProjectLabel } from "../../contract/projects/membership.ts";
 import type { CurrentRevision } from "../../contract/projects/project.ts";
 import {
   globalServices,

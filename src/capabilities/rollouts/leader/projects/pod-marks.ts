@@ -2,6 +2,7 @@
 
 import type { Pod } from "#api/kinds/pod.ts";
 import { nextVersionAnnotation } from "#api/pod-references.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { workedWithAnnotation } from "#api/rules/daemon-set/template-hash.ts";
 import type { Past } from "#controllers/daemon-set/board-pasts.ts";
 import { podForBoard } from "#controllers/daemon-set/pod-for-board.ts";
@@ -10,7 +11,7 @@ import { stopRequest } from "../../contract/not-now.ts";
 import { evenIfBusyAnnotation } from "../../contract/not-now-names.ts";
 import { projectVersionOf, serviceOfPod } from "../../contract/projects/board-copies.ts";
 import { countCrashes } from "../../contract/projects/copy-status.ts";
-import { copyMark, podProjectLabel, projectVersionLabel, turnOrder } from "../../contract/projects/membership.ts";
+import { copyMark, projectVersionLabel, turnOrder } from "../../contract/projects/membership.ts";
 import { type Trial, trialOrder } from "../../contract/trial.ts";
 import type { CopyChanges } from "./plan-board.ts";
 import type { ServiceTarget } from "./project-group.ts";

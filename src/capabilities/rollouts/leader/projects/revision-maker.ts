@@ -6,6 +6,7 @@ import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { podResource } from "#api/kinds/pod.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { pinnedBoards, readBoardPins } from "#api/rules/daemon-set/board-pins.ts";
 import { hashLabel, templateHash, versionOfPod } from "#api/rules/daemon-set/template-hash.ts";
 import { nameRevisionManager } from "#api/rules/revision-record.ts";
@@ -19,7 +20,7 @@ import { inParallel } from "#lib/in-parallel.ts";
 import { approvedAnnotation } from "../../contract/annotations.ts";
 import { formatBoardPins } from "../../contract/pins/pins-patch.ts";
 import { projectVersionOf } from "../../contract/projects/board-copies.ts";
-import { podProjectLabel, projectVersionLabel } from "../../contract/projects/membership.ts";
+import { projectVersionLabel } from "../../contract/projects/membership.ts";
 import { projectResource } from "../../contract/projects/project.ts";
 import {
   listGlobalServices,

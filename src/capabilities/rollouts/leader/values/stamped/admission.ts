@@ -8,6 +8,7 @@ import type { Pod } from "#api/kinds/pod.ts";
 import type { PodTemplateSpec } from "#api/kinds/pod-template.ts";
 import type { ApiObject } from "#api/meta/object-meta.ts";
 import { controllerOf } from "#api/meta/owner.ts";
+import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { podOwner } from "#api/rules/pod-owner.ts";
 import {
   type AdmissionContext,
@@ -17,7 +18,6 @@ import {
 } from "#apiserver/admission/admission.ts";
 import { objectKey } from "#apiserver/storage/object-key.ts";
 import { wantsSafeRollouts } from "../../../contract/annotations.ts";
-import { podProjectLabel } from "../../../contract/projects/membership.ts";
 import { rolloutStateResource } from "../../../contract/rollout-state.ts";
 import { rolloutStateName } from "../../../contract/rollout-state-name.ts";
 import {
