@@ -208,7 +208,10 @@ describe("the editor", () => {
 
   it("deploys a Compose file into the user's namespace if the user may not create one", async () => {
     const { page: limited } = await browser.page();
-    const rules = [{ apiGroups: ["", "apps", "networking.k8s.io"], resources: ["*"], verbs: ["*"] }];
+    const rules = [
+      { apiGroups: ["", "apps", "networking.k8s.io"], resources: ["*"], verbs: ["*"] },
+      { apiGroups: ["bramble.io"], resources: ["projects"], verbs: ["*"] },
+    ];
     await signIn(limited, `${fixture.url}#/deploy/compose`, await fixture.token("limited", rules, ["default"]));
     await limited.getByText("You see the namespace").waitFor();
     await limited.getByRole("textbox", { name: "Compose file" }).fill("name: barn\nservices: {fan: {image: fan:1}}");

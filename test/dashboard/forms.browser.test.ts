@@ -167,7 +167,8 @@ describe("a form", () => {
       (route) => (route.request().method() === "GET" ? route.continue() : route.abort("connectionrefused")),
     );
     await button("Deploy").click();
-    await page.getByRole("alert").getByText("Only a part of the change was made: Secret halfway-environment").waitFor();
+    const made = "Only a part of the change was made: Project default.halfway, Secret halfway-environment";
+    await page.getByRole("alert").getByText(made).waitFor();
     await page.unrouteAll();
     await button("Deploy").click();
     await page.getByRole("heading", { level: 1, name: "halfway" }).waitFor();
