@@ -1,4 +1,5 @@
 /** How a capability adds problems and fields to the public topics. `daemon/lists/telemetry.ts` lists the extensions. */
+
 import type { PersistentVolume } from "#api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "#api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "#api/kinds/pod.ts";
@@ -20,6 +21,7 @@ import type { WorkloadAdditions } from "./applications.ts";
 import type { AttentionListener } from "./attention/attention-watch.ts";
 import type { TroubleSource } from "./attention/plan.ts";
 import type { BoardStates } from "./availability/board-states.ts";
+import type { LeaderWatch } from "./availability/leader-watch.ts";
 import type { Outlets } from "./outlets.ts";
 import type { FleetView, UnknownBoard } from "./topics/fleet-view.ts";
 import type { Application } from "./verdicts/application.ts";
@@ -40,6 +42,7 @@ export interface ExtensionContext {
   /** For reading Kubernetes' own kinds, which are already watched. */
   readonly informers: SharedInformers;
   readonly boards: Pick<BoardStates, "copyAges" | "presenceOf" | "telemetryOf">;
+  readonly leaders: Pick<LeaderWatch, "succession">;
   readonly follow: Follow;
   /** Publishes topics again, after a change of something other than an object. */
   readonly republish: (topics: Iterable<TelemetryTopic>) => void;

@@ -21,8 +21,10 @@ import type { ClaimTelemetry, PodTelemetry } from "#protocol/telemetry/workload-
 import { Applications } from "./applications.ts";
 import type { Attentions } from "./attention/attention-watch.ts";
 import type { TroubleView } from "./attention/plan.ts";
+import type { ProblemAges } from "./attention/problem-ages.ts";
 import type { VoterOnlyView } from "./attention/voter-only-troubles.ts";
 import type { BoardStates } from "./availability/board-states.ts";
+import type { LeaderWatch } from "./availability/leader-watch.ts";
 import { addedFields, type ExtensionContext, type TelemetryAdditions, type TelemetryExtension } from "./extension.ts";
 import { claimTelemetry } from "./topics/claim.ts";
 import { fleetSummary } from "./topics/fleet-summary.ts";
@@ -46,23 +48,29 @@ export interface FleetTopicsOptions {
   readonly silentSince?: (voterId: string) => number | undefined;
 }
 
+/** What a voter has seen of the fleet since its start. */
+interface Memory {
+  readonly boards: BoardStates;
+  readonly leaders: LeaderWatch;
+  readonly problemAges: ProblemAges;
+}
+
 export class FleetTopics {
   readonly informers;
   readonly applications: Applications;
   readonly additions: readonly TelemetryAdditions[];
   readonly #options: FleetTopicsOptions;
   readonly #boards: BoardStates;
+  readonly #memory: Memory;
 
-  constructor(
-    options: FleetTopicsOptions,
-    boards: BoardStates,
-    changes: Pick<ExtensionContext, "follow" | "republish">,
-  ) {
+  constructor(options: FleetTopicsOptions, memory: Memory, changes: Pick<ExtensionContext, "follow" | "republish">) {
     const { clock, informers, extensions } = options;
     this.#options = options;
+    const { boards, leaders } = memory;
     this.#boards = boards;
+    this.#memory = memory;
     const ownBoard = nodeOfVoter(options.self);
-    this.additions = extensions.map((extend) => extend({ clock, ownBoard, informers, boards, ...changes }));
+    this.additions = extensions.map((extend) => extend({ clock, ownBoard, informers, boards, leaders, ...changes }));
     this.applications = new Applications(informers, this.additions);
     this.informers = {
       ...this.applications.informers,
@@ -118,6 +126,8 @@ export class FleetTopics {
       }),
       allClaims: claims.cache.list(),
       findDataState: (pod) => this.applications.findDataState(pod),
+      findStartMs: (id) => this.#memory.problemAges.findStartMs(id),
+      caughtUpMs: this.#memory.leaders.caughtUpMs,
     };
   }
 

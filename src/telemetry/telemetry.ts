@@ -4,6 +4,7 @@ import { findCondition } from "#api/meta/condition.ts";
 import { parseVoterOnlyRecord } from "#api/rules/voter-only.ts";
 import type { ApiClient } from "#client/api-client.ts";
 import type { Environment } from "#client/controller.ts";
+import { nodeOfVoter } from "#lib/voter-id.ts";
 import type { ListedBoard } from "#protocol/telemetry/board-list.ts";
 import type { BoardTelemetry, BoardTelemetryCarrier, VoterTelemetryCarrier } from "#protocol/telemetry/carriers.ts";
 import type { Overview } from "#protocol/telemetry/overview.ts";
@@ -11,7 +12,9 @@ import type { TelemetryTopic } from "#protocol/telemetry/topics.ts";
 import { verdictText } from "#protocol/telemetry/verdict.ts";
 import { type AttentionListener, type Attentions, AttentionWatch } from "./attention/attention-watch.ts";
 import type { TroubleView } from "./attention/plan.ts";
+import { ProblemAges } from "./attention/problem-ages.ts";
 import { BoardStates } from "./availability/board-states.ts";
+import { LeaderWatch } from "./availability/leader-watch.ts";
 import type { LeaderContext } from "./extension.ts";
 import { FleetTopics, type FleetTopicsOptions, nodeTopics } from "./fleet-topics.ts";
 import { followEvents } from "./follow-events.ts";
@@ -45,6 +48,8 @@ export class Telemetry {
   readonly #topics: FleetTopics;
   readonly #boards: BoardStates;
   readonly #attention: AttentionWatch;
+  readonly #leaders: LeaderWatch;
+  readonly #problemAges: ProblemAges;
   readonly #paced: PacedTopics;
   readonly #listeners = new Map<AttentionListener, { readonly isPatient: boolean }>();
   /** The topics to publish, by name, so that a topic with several changes is published once. */
@@ -60,9 +65,16 @@ export class Telemetry {
     this.#options = options;
     this.#signal = signal;
     this.#paced = new PacedTopics(options.clock, (topic) => this.#schedulePublish([topic]));
+    this.#leaders = new LeaderWatch(options.clock);
+    this.#problemAges = new ProblemAges(
+      options.clock,
+      () => options.facts().leadership.node === nodeOfVoter(options.self),
+    );
+    const memory = { leaders: this.#leaders, problemAges: this.#problemAges };
     this.#boards = new BoardStates(
       {
         ...options,
+        ...memory,
         onPresence: (node) => this.#presenceChanged(node),
         onTelemetry: (node, telemetry) => this.#onMeasurement(node, telemetry),
         onCopies: (copies) => this.#republishClaims(copies),
@@ -72,15 +84,19 @@ export class Telemetry {
       signal,
     );
     const touch = (touched: Iterable<TelemetryTopic>) => this.#schedulePublish(touched);
-    this.#topics = new FleetTopics(options, this.#boards, {
-      follow: createFollow(options.informers, touch),
-      republish: touch,
-    });
+    this.#topics = new FleetTopics(
+      options,
+      { boards: this.#boards, ...memory },
+      {
+        follow: createFollow(options.informers, touch),
+        republish: touch,
+      },
+    );
     this.#attention = new AttentionWatch({
       clock: options.clock,
       view: () => this.#topics.troubleView(),
       sources: this.#topics.additions,
-      onCheck: (view, before) => this.#onAttentionChecked(view, before),
+      onCheck: (view, before, held) => this.#onAttentionChecked(view, before, held),
     });
     followObjects(this.#topics, touch);
     this.#followNodes();
@@ -130,7 +146,7 @@ export class Telemetry {
       if (type === "deleted") {
         this.#boards.forget(metadata.name);
         this.#historyPublished.delete(metadata.name);
-      } else this.#boards.setReady(metadata.name, findCondition(status.conditions, "Ready")?.status);
+      } else this.#boards.setReady(metadata.name, findCondition(status.conditions, "Ready"));
       this.#schedulePublish([...nodeTopics(metadata.name), { about: "fleet" }]);
       this.#republishClaims(this.#boards.copyAges(metadata.name));
       this.#schedulePublish(
@@ -140,6 +156,8 @@ export class Telemetry {
       );
     });
     const endFacts = this.#options.onFactsChange(() => {
+      const lostMs = this.#leaders.see(this.#options.facts().leadership.node);
+      if (lostMs !== undefined) this.#boards.doubtChangesSince(lostMs);
       this.#schedulePublish([{ about: "fleet" }]);
       for (const { metadata } of nodes.cache.values())
         this.#schedulePublish([{ about: "node", node: metadata.name, what: "status" }]);
@@ -215,9 +233,10 @@ export class Telemetry {
     );
   }
 
-  #onAttentionChecked(view: TroubleView, before: Attentions): void {
+  #onAttentionChecked(view: TroubleView, before: Attentions, held: Attentions): void {
     const { attentions } = this.#attention;
-    for (const listener of this.#listeners.keys()) listener(attentions, view);
+    this.#problemAges.update(attentions);
+    for (const listener of this.#listeners.keys()) listener(attentions, view, held);
     if (!this.#hasReaders) return;
     this.#markDue([...before.keys(), ...attentions.keys()].map((id) => ({ about: "attention", id })));
     this.#markDue([{ about: "fleet" }]);

@@ -1,7 +1,9 @@
 /** Joins the history to a voter's API server and telemetry. */
+
 import type { PluginStore } from "#apiserver/storage/plugin-store.ts";
 import { changesApiPlugin, historyApiPlugin } from "#capabilities/history/leader/api-plugin.ts";
 import { type FindBoardOfPod, receiveNotes } from "#capabilities/history/leader/boards/receive-notes.ts";
+import { electionsRecorder } from "#capabilities/history/leader/problems/record-elections.ts";
 import { problemsRecorder } from "#capabilities/history/leader/problems/record-problems.ts";
 import { publishHistory } from "#capabilities/history/leader/read/publish-history.ts";
 import { FleetHistory } from "#capabilities/history/leader/record/fleet-history.ts";
@@ -26,7 +28,7 @@ export function openVoterHistory(
     apiPlugins: [historyApiPlugin(history), changesApiPlugin(history, clock)],
     receiveNotes: (links: BoardLinks, findBoardOfPod: FindBoardOfPod, signal: AbortSignal) =>
       receiveNotes(history, links, findBoardOfPod, signal),
-    extensions: [problemsRecorder(history), ...sources],
+    extensions: [problemsRecorder(history), electionsRecorder(history), ...sources],
     publish: (fleet: string, outlets: Outlets, signal: AbortSignal) =>
       publishHistory(history, { ...environment, fleet, outlets }, signal),
   };

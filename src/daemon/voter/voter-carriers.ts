@@ -40,6 +40,7 @@ export function voterTelemetryCarrier(
         if (channel === "telemetry" && store.members.some(({ id }) => id === from)) handler(from, payload);
       });
     },
+    onHeard: (handler) => transport.onMessage(handler),
     onEnded: (handler) => transport.onEnded(handler),
   };
 }

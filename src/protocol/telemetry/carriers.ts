@@ -83,6 +83,8 @@ export interface VoterTelemetryCarrier {
   sendToOthers(payload: Uint8Array): void;
   /** Registers the handler for other voters' messages. The sender's ID is verified by its certificate. */
   onMessage(handler: (from: string, payload: Uint8Array) => void): void;
+  /** `handler` is called for every message of another voter, on any channel. Raft's are far more frequent. */
+  onHeard?(handler: (id: string) => void): void;
   /** `handler` is called when another voter's process seems to have exited. This is only a hint. */
   onEnded(handler: (id: string) => void): void;
 }

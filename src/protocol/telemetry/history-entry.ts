@@ -4,7 +4,7 @@ import { z } from "zod";
 export const historyEntrySchema = z.object({
   id: z.string().meta({ description: "Unique in its namespace. An entry that changes or ends keeps it." }),
   type: z.string().meta({
-    description: "`problem`, `absence`, `boot`, `change`, `update`, `move`, `backup`, `restore` or `alert`.",
+    description: "`problem`, `absence`, `leader`, `boot`, `change`, `update`, `move`, `backup`, `restore` or `alert`.",
   }),
   severity: z.enum(["info", "warning", "critical"]),
   title: z.string(),
@@ -14,6 +14,10 @@ export const historyEntrySchema = z.object({
   durationSeconds: z.int().nonnegative().optional().meta({
     description: "How long it took, or has taken so far. It is right even if the clock was set meanwhile.",
   }),
+  mayHaveBegunEarlier: z.literal(true).optional().meta({
+    description: "The fleet could not watch when it began, so `startsAt` is the latest possible time.",
+  }),
+  mayHaveEndedEarlier: z.literal(true).optional().meta({ description: "The same for `endsAt`." }),
   isOpen: z.literal(true).optional().meta({ description: "It has not ended yet." }),
   count: z.int().positive().meta({ description: "How often it happened between its start and its end." }),
   namespace: z.string().optional(),

@@ -14,15 +14,15 @@ const recheckMsMax = 10 * 60_000;
 /** The problems, by the id of their topic. */
 export type Attentions = ReadonlyMap<string, Attention>;
 
-/** Receives all current problems, and the view of the fleet in which they were found. */
-export type AttentionListener = (attentions: Attentions, view: TroubleView) => void;
+/** Receives all current problems, the view of the fleet in which they were found, and the absences that are held back. */
+export type AttentionListener = (attentions: Attentions, view: TroubleView, held: Attentions) => void;
 
 export interface AttentionWatchOptions {
   readonly clock: Clock;
   readonly view: () => TroubleView;
   readonly sources: readonly TroubleSource[];
-  /** Called after each check, with the checked view and the problems of the previous check. */
-  readonly onCheck: (view: TroubleView, before: Attentions) => void;
+  /** Called after each check, with the checked view, the problems of the previous check, and the held absences. */
+  readonly onCheck: (view: TroubleView, before: Attentions, held: Attentions) => void;
 }
 
 export class AttentionWatch {
@@ -54,12 +54,12 @@ export class AttentionWatch {
     const startMs = clock.monotonicMs();
     const view = this.#options.view();
     const before = this.#attentions;
-    const { attentions, recheckMs } = planAttention(view, sources, this.attentions);
+    const { attentions, held, recheckMs } = planAttention(view, sources, this.attentions);
     this.#isCurrent = true;
     this.#attentions = attentions;
     if (recheckMs !== undefined)
       this.#cancelRecheck = clock.after(Math.min(recheckMs, recheckMsMax), () => this.check());
-    onCheck(view, before);
+    onCheck(view, before, held);
     this.#lastCheckMs = clock.monotonicMs() - startMs;
   }
 

@@ -8,6 +8,7 @@ import { formatBoardNames } from "#lib/board-names.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import type { Attention } from "#protocol/telemetry/news.ts";
 import { isFailingVerdict } from "#protocol/telemetry/verdict.ts";
+import type { Sighting } from "../topics/fleet-view.ts";
 import { type Application, hasFailedRevision } from "../verdicts/application.ts";
 import { podObstacle } from "../verdicts/pod-obstacle.ts";
 import type { Attentions } from "./attention-watch.ts";
@@ -30,19 +31,21 @@ export interface Problem {
   readonly about: readonly Subject[];
   /** The pods that fail or are not ready, if the problem is that of an application or a pod. */
   readonly failingPods: readonly Pod[];
-  /** When the problem began according to the fleet's objects, in milliseconds since 1970. */
+  /** When the problem began according to the fleet's objects. Like all times here, it is by the monotonic clock. */
   readonly sinceMs: number;
+  /** When it began as far as this voter has seen. */
+  readonly began: Sighting;
   /** The namespaces of the affected objects. */
   readonly namespaces: readonly string[];
   /** The affected boards; empty if the problem belongs to no board. */
   readonly nodes: readonly string[];
-  /** When the problem was first seen, by the monotonic clock. `goneMs` uses the same clock. */
+  /** When the problem was first seen. */
   readonly firstSeenMs: number;
-  /** When the problem disappeared. Set while it is absent but does not yet count as ended. */
+  /** When the problem disappeared. Set while it is absent, and for a while after its end. */
   readonly goneMs?: number;
 }
 
-/** The current problems, keyed by the `problem` field of their alerts. */
+/** The current and recent problems, keyed by the `problem` field of their alerts. */
 export type Problems = ReadonlyMap<string, Problem>;
 
 /** How long a problem must last to be told. This ignores a change of voter, or a single pod restart. */
@@ -51,10 +54,23 @@ export const lastsMs = 15_000;
 export const endMs = 10_000;
 /** A site must be back for longer, so that an uplink that keeps dropping raises only one alert. */
 const siteEndMs = 45_000;
+/** An ended problem is remembered for this long, because a busy receiver's alert may need its end minutes later. */
+const rememberedMs = 10 * 60_000;
 
 /** Whether the problem is that of a site of boards. The keys of web sites' problems begin with `site.`, too. */
 export function isSiteAway(key: string): boolean {
   return key.startsWith("site.") && key.endsWith(".away");
+}
+
+/** Whether the problem is that a board, a voter or a site is offline. */
+export function isAbsence(key: string): boolean {
+  return isSiteAway(key) || /^(node|voter)\..*\.offline$/.test(key);
+}
+
+/** Returns when the first of these boards came back, if this voter saw that. */
+export function findReturn(boards: readonly string[], presence: TroubleView["presence"]): Sighting | undefined {
+  const returns = boards.map(presence).flatMap(({ state, change }) => (state === "online" && change) || []);
+  return returns.sort((one, other) => one.ms - other.ms)[0];
 }
 
 /** Returns how long the problem with this key must be absent to count as ended. */
@@ -89,8 +105,9 @@ export function trackProblems(
   const { applications, projects = [], nowMs } = view;
   const problems = new Map<string, Problem>();
   for (const [key, problem] of before ?? []) {
-    const { goneMs = monotonicMs } = problem;
-    if (monotonicMs - goneMs < findEndMs(key)) problems.set(key, { ...problem, goneMs });
+    const returned = isAbsence(key) ? findReturn(problem.nodes, view.presence) : undefined;
+    const { goneMs = returned?.ms ?? monotonicMs } = problem;
+    if (monotonicMs - goneMs < rememberedMs) problems.set(key, { ...problem, goneMs });
   }
   const byKey = new Map([...applications, ...projects].map((each) => [applicationKey(each.namespace, each), each]));
   const stranded = applications.filter(({ offline }) => offline.length > 0);
@@ -110,7 +127,13 @@ export function trackProblems(
     if (first === undefined || explained.has(key)) continue;
     const lost = listOfflineBoards(key, first);
     const concerned = stranded.filter(({ offline }) => offline.some((node) => lost.includes(node)));
-    const ageMs = before === undefined ? Math.min(Math.max(nowMs - Date.parse(first.since), 0), endMs) : 0;
+    const ageMs = Math.max(nowMs - Date.parse(first.since), 0);
+    const firstSeenMs = monotonicMs - (before === undefined ? Math.min(ageMs, endMs) : 0);
+    const known = problems.get(key);
+    const times =
+      known !== undefined && monotonicMs - (known.goneMs ?? monotonicMs) < findEndMs(key)
+        ? { sinceMs: known.sinceMs, began: known.began, firstSeenMs: known.firstSeenMs }
+        : findTimes(key, lost, { sinceMs: monotonicMs - ageMs, firstSeenMs }, view);
     const nodes = [...new Set(all.flatMap(({ node, nodes = [] }) => node ?? nodes))];
     const failingPods = listFailingPods(key, first, view, byKey.get(key));
     problems.set(key, {
@@ -125,12 +148,27 @@ export function trackProblems(
         ? [byKey.get(applicationKey(first.namespace, first.application)) ?? []].flat()
         : concerned,
       failingPods,
-      sinceMs: problems.get(key)?.sinceMs ?? Date.parse(first.since),
       nodes,
-      firstSeenMs: problems.get(key)?.firstSeenMs ?? monotonicMs - ageMs,
+      ...times,
     });
   }
   return problems;
+}
+
+/** Dates a new problem. The absence of the `lost` boards began when the last of them left. */
+function findTimes(
+  key: string,
+  lost: readonly string[],
+  seen: Pick<Problem, "sinceMs" | "firstSeenMs">,
+  { presence, caughtUpMs = Number.NEGATIVE_INFINITY }: TroubleView,
+): Pick<Problem, "sinceMs" | "firstSeenMs" | "began"> {
+  const [loss] = lost.flatMap((node) => presence(node).change ?? []).sort((one, other) => other.ms - one.ms);
+  if (loss !== undefined) return { ...seen, began: loss, ...(!loss.mayBeEarlier && { sinceMs: loss.ms }) };
+  // A machine that only votes has no presence, so its problem has the date of its last message.
+  const ms = key.startsWith("voter.") ? seen.sinceMs : seen.firstSeenMs;
+  // This voter has started after the boards had left.
+  const isOlder = lost.length > 0 && Number.isFinite(caughtUpMs);
+  return { ...seen, began: { ms, mayBeEarlier: isOlder || ms < caughtUpMs } };
 }
 
 function describeProblem(all: readonly Attention[], first: Attention, boards: readonly string[]): Problem["details"] {

@@ -53,6 +53,10 @@ export interface TroubleView {
   /** All claims, including those that no board has measured. */
   readonly allClaims?: readonly PersistentVolumeClaim[];
   readonly findDataState?: (pod: Pod) => DataState | undefined;
+  /** When a problem began, if this voter or the leader has found it before. */
+  readonly findStartMs?: (id: string) => number | undefined;
+  /** What this voter notices before this monotonic time may have happened while it could not watch. */
+  readonly caughtUpMs?: number;
   readonly nowMs: number;
 }
 
@@ -68,11 +72,15 @@ export interface TroubleSource {
 export interface AttentionPlan {
   /** The problems, by the id of their topic. */
   readonly attentions: ReadonlyMap<string, Attention>;
+  /** The absences that need no attention yet, but belong in the history. */
+  readonly held: ReadonlyMap<string, Attention>;
   /** The delay until the next check, even if nothing changes. */
   readonly recheckMs: number | undefined;
 }
 
 const impactsMax = 5;
+/** A problem's date stays while its age agrees with it this well, so that its topic does not change. */
+const driftMsMax = 3_000;
 
 /**
  * Finds all current problems. A lasting problem keeps its date, and ends only at a lower threshold, so that a
@@ -105,8 +113,7 @@ export function planAttention(
   for (const each of failing.filter((each) => !explained.has(each) && each.offline.length === 0))
     found.add(`application.${workloadKey(each.namespace, each)}`, verdictTrouble(each));
 
-  const now = new Date(view.nowMs).toISOString();
-  const attentions = Array.from(found.troubles, ([id, trouble]): [string, Attention] => {
+  const describe = ([id, trouble]: [string, Trouble]): [string, Attention] => {
     const { since, workload: _, isPast: __, causedBy: ___, ...rest } = trouble;
     const application = applicationOf(trouble);
     const lost = listOfflineBoards(id, trouble);
@@ -115,13 +122,25 @@ export function planAttention(
       ? own.filter(({ offline }) => offline.some((node) => lost.includes(node)))
       : listAffected(trouble);
     // Keep a problem's first date, even if its pods or runs are replaced. For a lost board, use the time of the loss.
-    const began = (isLost ? since : undefined) ?? before.get(id)?.since ?? since ?? now;
+    const began =
+      (isLost ? since : undefined) ?? findKnownDate(id, view, before) ?? since ?? new Date(view.nowMs).toISOString();
     return [
       id,
       { ...rest, ...(application && applicationField(application)), ...describeImpact(concerned), since: began },
     ];
-  });
-  return { attentions: new Map(attentions), recheckMs: Number.isFinite(found.recheckMs) ? found.recheckMs : undefined };
+  };
+  return {
+    attentions: new Map(Array.from(found.troubles, describe)),
+    held: new Map(Array.from(found.held, describe)),
+    recheckMs: Number.isFinite(found.recheckMs) ? found.recheckMs : undefined,
+  };
+}
+
+function findKnownDate(id: string, view: TroubleView, before: ReadonlyMap<string, Attention>): string | undefined {
+  const since = before.get(id)?.since;
+  const startMs = view.findStartMs?.(id);
+  if (startMs === undefined || Math.abs(startMs - Date.parse(since ?? "")) <= driftMsMax) return since;
+  return new Date(startMs).toISOString();
 }
 
 /** Lists the applications that do not run for want of the data of the claim that has this problem. */

@@ -21,6 +21,8 @@ export interface Trouble extends Omit<Attention, "since" | "application" | "impa
 export class Findings {
   /** The problems, by the id of their topic. */
   readonly troubles = new Map<string, Trouble>();
+  /** The absences that need no attention yet, as while the rest of a site may follow a board. */
+  readonly held = new Map<string, Trouble>();
   recheckMs = Number.POSITIVE_INFINITY;
   readonly #before: ReadonlyMap<string, Attention>;
   readonly #nowMs: number;

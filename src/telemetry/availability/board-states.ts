@@ -1,7 +1,8 @@
 /**
  * The state of every board as this and the other voters report it: whether it is online, and its latest measurements.
  */
-import type { ConditionStatus } from "#api/meta/condition.ts";
+
+import type { NodeCondition } from "#api/kinds/node-status.ts";
 import { formatTime } from "#api/meta/time.ts";
 import type { Clock } from "#lib/clock.ts";
 import { epochMs } from "#lib/dates.ts";
@@ -12,7 +13,9 @@ import type {
   PodDownload,
   VoterTelemetryCarrier,
 } from "#protocol/telemetry/carriers.ts";
-import type { BoardPresence } from "../topics/fleet-view.ts";
+import type { ProblemAges } from "../attention/problem-ages.ts";
+import type { BoardPresence, Sighting } from "../topics/fleet-view.ts";
+import type { LeaderWatch } from "./leader-watch.ts";
 import {
   type AvailabilityView,
   availabilityOf,
@@ -26,6 +29,8 @@ import { decodeBoardTelemetry, decodeVoterMessage, encodeVoterMessage } from "./
 
 /** Changes are batched for this long before they are sent to the other voters. */
 const gatherMs = 50;
+/** A smaller change of the date is not taken for a step of the clock. */
+const stepMsMin = 2_000;
 
 export interface BoardStatesOptions {
   /** This voter's id. */
@@ -33,6 +38,8 @@ export interface BoardStatesOptions {
   readonly boards: BoardTelemetryCarrier;
   readonly voters: VoterTelemetryCarrier;
   readonly clock: Clock;
+  readonly leaders: Pick<LeaderWatch, "resumedMs" | "caughtUpMs">;
+  readonly problemAges: Pick<ProblemAges, "tell" | "hear">;
   /** Called with a board whose presence has changed. */
   readonly onPresence: (board: string) => void;
   readonly onTelemetry: (board: string, telemetry: BoardTelemetry) => void;
@@ -48,6 +55,8 @@ export interface HeardTelemetry extends BoardTelemetry {
 
 interface Known {
   readonly written: ReadyState;
+  /** When a leader has marked the board as lost, if it is so marked. */
+  readonly lostTime: string | undefined;
   readonly presence: BoardPresence;
 }
 
@@ -58,6 +67,12 @@ export class BoardStates {
   /** The ages of copies by board, with the monotonic time at which they were received. */
   readonly #copies = new Map<string, { readonly ages: readonly CopyAge[]; readonly heardMs: number }>();
   readonly #known = new Map<string, Known>();
+  /** When each other voter last sent anything. All times are monotonic. */
+  readonly #heardMs = new Map<string, number>();
+  /** Until when each board was connected, by the reports that `#view` no longer has. */
+  readonly #seenMs = new Map<string, number>();
+  /** The date minus the monotonic time, as the presences were dated. */
+  #dateOffsetMs = 0;
   #view: AvailabilityView = { voters: new Map(), leftMs: new Map() };
   #own: ReadonlySet<string> = new Set();
   #cancelBeat = () => {};
@@ -83,10 +98,15 @@ export class BoardStates {
     voters.onMessage((from, payload) => {
       const message = decodeVoterMessage(payload);
       if (message?.type === "board") this.#storeTelemetry(message.board, message.telemetry);
-      else if (message !== undefined) this.#recordVoterReport(from, new Set(message.boards));
+      if (message?.type !== "boards") return;
+      this.#recordVoterReport(from, new Set(message.boards));
+      if (message.problemAgesMs !== undefined) options.problemAges.hear(message.problemAgesMs);
     });
+    voters.onHeard?.((id) => this.#heardMs.set(id, options.clock.monotonicMs()));
     voters.onEnded((id) => {
-      if (!this.#view.voters.has(id)) return;
+      const report = this.#view.voters.get(id);
+      if (report === undefined) return;
+      for (const board of report.boards) this.#seenMs.set(board, this.#findSeenMs(board));
       this.#view = withoutVoter(this.#view, id);
       this.#refreshPresence(undefined);
     });
@@ -102,16 +122,29 @@ export class BoardStates {
   }
 
   /** Records the current Ready condition of a board's Node. */
-  setReady(board: string, ready: ConditionStatus | undefined): void {
+  setReady(board: string, condition: NodeCondition | undefined): void {
     const known = this.#known.get(board);
+    const ready = condition?.status;
     if (known !== undefined && known.written.ready === ready) return;
     const written = { ready, seenMs: this.#options.clock.monotonicMs() };
-    this.#known.set(board, { written, presence: known?.presence ?? { state: "offline" } });
+    const lostTime = ready === "Unknown" ? condition?.lastTransitionTime : undefined;
+    this.#known.set(board, { written, lostTime, presence: known?.presence ?? { state: "offline" } });
     this.#updatePresence(board, known === undefined);
+  }
+
+  /** Call it when this voter has a leader again. What it has seen since `lostMs` may have been its own absence. */
+  doubtChangesSince(lostMs: number): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const [board, { presence }] of this.#known) {
+      const { state, change } = presence;
+      if (change === undefined || change.ms < lostMs - repeatEveryMs) continue;
+      this.#setPresence(board, state, { ms: state === "offline" ? nowMs : change.ms, mayBeEarlier: true });
+    }
   }
 
   forget(board: string): void {
     this.#known.delete(board);
+    this.#seenMs.delete(board);
     this.#telemetry.delete(board);
     this.#copies.delete(board);
   }
@@ -173,11 +206,14 @@ export class BoardStates {
   }
 
   #scheduleReport(delayMs: number): void {
-    const { clock, self, voters } = this.#options;
+    const { clock, self, voters, problemAges } = this.#options;
     this.#cancelBeat();
     this.#cancelBeat = clock.after(delayMs, () => {
       this.#isGathering = false;
-      voters.sendToOthers(encodeVoterMessage({ type: "boards", boards: [...this.#own] }));
+      voters.sendToOthers(
+        encodeVoterMessage({ type: "boards", boards: [...this.#own], problemAgesMs: problemAges.tell() }),
+      );
+      this.#followClockStep();
       // Renews the time at which these boards were last seen.
       this.#recordVoterReport(self, this.#own);
       this.#scheduleReport(repeatEveryMs);
@@ -186,6 +222,7 @@ export class BoardStates {
 
   #recordVoterReport(voter: string, boards: ReadonlySet<string>): void {
     const before = this.#view.voters.get(voter)?.boards;
+    for (const board of before?.difference(boards) ?? []) this.#seenMs.set(board, this.#findSeenMs(board, voter));
     this.#view = withVoter(this.#view, voter, { boards, heardMs: this.#options.clock.monotonicMs() });
     const touched = before === undefined ? boards : before.symmetricDifference(boards);
     for (const board of touched) this.#updatePresence(board);
@@ -204,12 +241,50 @@ export class BoardStates {
   #updatePresence(board: string, isNew = false): void {
     const known = this.#known.get(board);
     if (known === undefined) return;
+    const { clock, leaders } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const state = availabilityOf(this.#view, board, known.written, nowMs);
+    if (isNew) this.#setPresence(board, state, undefined);
+    else if (state === known.presence.state) return;
+    else if (state === "online")
+      this.#setPresence(board, state, { ms: nowMs, mayBeEarlier: nowMs < leaders.caughtUpMs });
+    else {
+      // A loss is noticed late, above all that of a leader. It is dated by the board's last sign of life.
+      const seenMs = this.#findSeenMs(board);
+      const mayBeEarlier = seenMs <= leaders.resumedMs || seenMs < (known.presence.change?.ms ?? seenMs);
+      this.#setPresence(board, state, { ms: mayBeEarlier ? nowMs : seenMs, mayBeEarlier });
+    }
+  }
+
+  #setPresence(board: string, state: BoardPresence["state"], change: Sighting | undefined): void {
+    const known = this.#known.get(board);
+    if (known === undefined) return;
     const { clock, onPresence } = this.#options;
-    const state = availabilityOf(this.#view, board, known.written, clock.monotonicMs());
-    if (state === known.presence.state && !isNew) return;
-    const presence = isNew ? { state } : { state, since: formatTime(clock.now()) };
-    this.#known.set(board, { ...known, presence });
+    const seen = change && formatTime(epochMs(clock.now()) - clock.monotonicMs() + change.ms);
+    const since = state === "offline" && change?.mayBeEarlier !== false ? (known.lostTime ?? seen) : seen;
+    this.#known.set(board, { ...known, presence: { state, ...(since && { since }), ...(change && { change }) } });
     onPresence(board);
+  }
+
+  /** Returns until when the board is known to have been connected. `speaker` is a voter that is heard just now. */
+  #findSeenMs(board: string, speaker = this.#options.self): number {
+    let seenMs = this.#seenMs.get(board) ?? Number.NEGATIVE_INFINITY;
+    for (const [voter, { boards, heardMs: reportedMs }] of this.#view.voters) {
+      if (!boards.has(board)) continue;
+      const heardMs = voter === speaker ? this.#options.clock.monotonicMs() : (this.#heardMs.get(voter) ?? reportedMs);
+      // A voter that is heard after it has missed a report may have restarted, without its boards.
+      seenMs = Math.max(seenMs, Math.min(heardMs, reportedMs + repeatEveryMs));
+    }
+    return seenMs;
+  }
+
+  /** Dates the presences anew, so that they keep their ages when this voter's clock is set. */
+  #followClockStep(): void {
+    const { clock } = this.#options;
+    const offsetMs = epochMs(clock.now()) - clock.monotonicMs();
+    if (Math.abs(offsetMs - this.#dateOffsetMs) < stepMsMin) return;
+    this.#dateOffsetMs = offsetMs;
+    for (const [board, { presence }] of this.#known) this.#setPresence(board, presence.state, presence.change);
   }
 
   #scheduleExpiryCheck(): void {

@@ -4,8 +4,12 @@ import { jsonAs } from "#lib/parse-json.ts";
 import { type BoardTelemetry, boardTelemetrySchema } from "#protocol/telemetry/carriers.ts";
 
 const voterWordSchema = z.discriminatedUnion("type", [
-  /** All boards that are connected to the sending voter. */
-  z.object({ type: z.literal("boards"), boards: z.array(z.string().max(253)).max(100_000) }),
+  /** All boards that are connected to the sending voter. The leader adds the age of each problem, by its id. */
+  z.object({
+    type: z.literal("boards"),
+    boards: z.array(z.string().max(253)).max(100_000),
+    problemAgesMs: z.record(z.string(), z.number()).optional(),
+  }),
   /** The measurements of one board. */
   z.object({ type: z.literal("board"), board: z.string().max(253), telemetry: boardTelemetrySchema }),
 ]);

@@ -18,10 +18,18 @@ export interface FleetLeadership {
   readonly term: number;
 }
 
+/** When something has happened, by this voter's monotonic clock. */
+export interface Sighting {
+  readonly ms: number;
+  /** The voter could not watch, so this is only the latest possible time. */
+  readonly mayBeEarlier: boolean;
+}
+
 /** Whether a board is connected to the fleet, and since when, if this voter saw the change. */
 export interface BoardPresence {
   readonly state: Availability;
   readonly since?: string;
+  readonly change?: Sighting;
 }
 
 /** An offline board that may still run its pods, such as one whose whole site is away. */

@@ -108,7 +108,7 @@ it("tells the kinds of start apart, invents none at the first, and then writes n
     "shed changed to Bramble 2.0.0 | ",
     "shed started after a shutdown | It was off for 10 minutes.",
     "shed rebooted for an upgrade of the system | It was off for 10 minutes.",
-    expect.stringContaining("shed started after a loss of power | The power was off for at most 10 minutes."),
+    expect.stringContaining("shed started after a loss of power | The power was off for at most 11 minutes."),
   ]);
   const { writes } = counts;
   await fleet.pass(7200);
@@ -127,6 +127,27 @@ it("tells of a power cut of many boards once", async () => {
     expect.stringMatching(/^12 boards started after a loss of power \| b10, .* and 2 more\. The power/),
   ]);
   expect((await fleet.read({ board: "b12" })).entries).toMatchObject([{ title: "b12 started after a loss of power" }]);
+});
+
+it("keeps power cuts apart that follow each other, and gives a common one the bound that holds for all", async () => {
+  const { fleet, start, told } = await openSite();
+  const boot = async (name: string, bootId: string) => {
+    const board = await start(name, bootId);
+    await board.connect();
+    return board;
+  };
+  for (const name of ["barn", "hall", "shed"]) await (await boot(name, "a")).cutPower();
+  await fleet.pass(20);
+  await boot("barn", "b");
+  await boot("hall", "b");
+  await fleet.pass(40);
+  await boot("shed", "b");
+  expect(await told()).toEqual([
+    expect.stringMatching(
+      /^2 boards started after a loss of power \| barn, hall. The power was off for at most 53 seconds/,
+    ),
+    expect.stringMatching(/^shed started after a loss of power \| The power was off for at most 91 seconds/),
+  ]);
 });
 
 it("hands in once what happened while it was cut off, with right times despite its clock", async () => {

@@ -1,12 +1,14 @@
 /** How other code adds to the history. */
+import type { Doubts } from "#lib/duration-text.ts";
 import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 
-type EntryType = "problem" | "absence" | "boot" | "change" | "update" | "move" | "backup" | "restore" | "alert";
+type EntryType =
+  "problem" | "absence" | "leader" | "boot" | "change" | "update" | "move" | "backup" | "restore" | "alert";
 
 type Subject = "detail" | "namespace" | "application" | "workload" | "kind" | "name" | "user" | "page";
 
 /** An entry without dates, which the history adds by its own clock. It must hold no value of a Secret and no log line. */
-export interface HistoryDraft extends Readonly<Pick<HistoryEntry, "id" | "title" | Subject>> {
+export interface HistoryDraft extends Readonly<Pick<HistoryEntry, "id" | "title" | Subject>>, Doubts {
   readonly type: EntryType;
   /** `info` by default. */
   readonly severity?: HistoryEntry["severity"] | undefined;
@@ -29,7 +31,10 @@ export interface HistoryDraft extends Readonly<Pick<HistoryEntry, "id" | "title"
   readonly needs?: { readonly group: string; readonly resource: string } | undefined;
 }
 
-export type HistoryEnd = Pick<HistoryDraft, "id" | "namespace" | "endedAgoMs" | "lastedMs" | "count">;
+export type HistoryEnd = Pick<
+  HistoryDraft,
+  "id" | "namespace" | "endedAgoMs" | "lastedMs" | "count" | "mayHaveEndedEarlier"
+>;
 
 /** Both methods return at once. Their changes are written in a group, a few seconds later. */
 export interface History {

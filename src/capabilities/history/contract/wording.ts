@@ -1,12 +1,13 @@
 /** The words around the entries' titles, for the command and the dashboard. */
-import { formatDuration } from "#lib/duration-text.ts";
+import { formatSpan } from "#lib/duration-text.ts";
 import type { HistoryEntry } from "#protocol/telemetry/history-entry.ts";
 import type { HistoryPage } from "./read-history.ts";
 
 /** Returns words such as `for 63 seconds` or `3 times in 12 minutes`; none for something that took no time. */
-export function describeDuration({ durationSeconds, count, isOpen }: HistoryEntry): string {
+export function describeDuration(entry: HistoryEntry): string {
+  const { durationSeconds, count, isOpen } = entry;
   if (durationSeconds === undefined) return count > 1 ? `${count} times` : "";
-  const duration = formatDuration(durationSeconds * 1000) + (isOpen ? " so far" : "");
+  const duration = formatSpan(durationSeconds * 1000, entry) + (isOpen ? " so far" : "");
   return count > 1 ? `${count} times in ${duration}` : `for ${duration}`;
 }
 

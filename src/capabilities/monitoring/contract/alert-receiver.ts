@@ -100,6 +100,8 @@ const alertSchema = define(
     log: text,
     startsAt: timeValue,
     endsAt: time,
+    mayHaveBegunEarlier: flag,
+    mayHaveEndedEarlier: flag,
     isSent: flag,
   },
   {
@@ -109,6 +111,8 @@ const alertSchema = define(
     boards: "The boards on which the problem shows, such as `shed, hall`.",
     page: "The dashboard's page for the problem, such as `#/boards/shed`.",
     log: "The last log lines, if the receiver asks for them.",
+    mayHaveBegunEarlier: "The fleet could not watch when it began, so `startsAt` is the latest possible time.",
+    mayHaveEndedEarlier: "The same for `endsAt`.",
     isSent: "Whether the receiver has been told of its beginning.",
   },
 );

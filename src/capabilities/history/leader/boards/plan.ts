@@ -18,7 +18,7 @@ const starts: Readonly<Record<StartCause, string>> = {
 };
 
 export function describeOutage(offMsMax: number | undefined): string {
-  const time = offMsMax === undefined ? "for an unknown time" : `for at most ${formatDuration(offMsMax)}`;
+  const time = offMsMax === undefined ? "for an unknown time" : `for at most ${formatDuration(offMsMax, Math.ceil)}`;
   return `The power was off ${time}. A system that hangs and is reset looks the same.`;
 }
 
@@ -34,6 +34,7 @@ export function describeNote(board: string, note: BoardNote): HistoryDraft {
     boards: [board],
     count,
     agoMs,
+    mayHaveBegunEarlier: mayBeOlder,
     lastedMs: count > 1 ? lastedMs : undefined,
   };
 }

@@ -1,7 +1,7 @@
 /** A problem as an entry of the history, in the words of its alert. Pure. */
 import { findGroup } from "#api/rules/applications/application-ref.ts";
 import { describeImpact } from "#telemetry/attention/describe-impact.ts";
-import { isSiteAway, type Problem } from "#telemetry/attention/lasting-problems.ts";
+import { isAbsence, type Problem } from "#telemetry/attention/lasting-problems.ts";
 import type { Application } from "#telemetry/verdicts/application.ts";
 import type { HistoryDraft } from "../../contract/draft.ts";
 
@@ -20,13 +20,12 @@ export function findProblemKey(id: string): string | undefined {
 export function describeEntry(key: string, problem: Problem): Omit<HistoryDraft, "id"> {
   const { details, attention, nodes, workloads = [] } = problem;
   const { title, advice, namespace, node, page } = details;
-  const isAbsence = isSiteAway(key) || /^(node|voter)\..*\.offline$/.test(key);
   const workload = attention?.application;
   const [own] = workloads;
   return {
-    type: isAbsence ? "absence" : "problem",
+    type: isAbsence(key) ? "absence" : "problem",
     title,
-    detail: describeImpact(details) || (isAbsence ? undefined : advice),
+    detail: describeImpact(details) || (isAbsence(key) ? undefined : advice),
     namespace,
     kind: attention?.kind,
     name: attention?.name,

@@ -1,6 +1,8 @@
 /** Decides when a problem's entry begins, counts a repetition, and ends. Pure. */
-import { findEndMs, lastsMs, type Problem } from "#telemetry/attention/lasting-problems.ts";
-import { type ProblemView, problemAbsentForMs } from "#telemetry/attention/problem-absence.ts";
+
+import { findEndMs, isAbsence, isSiteAway, lastsMs, type Problem } from "#telemetry/attention/lasting-problems.ts";
+import { findProblemEnd, type ProblemView } from "#telemetry/attention/problem-absence.ts";
+import type { Sighting } from "#telemetry/topics/fleet-view.ts";
 import type { HistoryDraft, HistoryEnd } from "../../contract/draft.ts";
 import { describeEntry, formatEntryId } from "./describe-entry.ts";
 
@@ -8,17 +10,16 @@ import { describeEntry, formatEntryId } from "./describe-entry.ts";
 export interface Incident {
   readonly id: string;
   readonly namespace: string | undefined;
-  readonly node: string | undefined;
+  readonly boards: readonly string[];
   readonly count: number;
+  /** The number of its entry among those of a problem that keeps returning. */
+  readonly turn: number;
   readonly isCritical: boolean;
   /** Whether its entry is open. That of a flapping problem stays so while the problem is absent. */
   readonly isOpen: boolean;
   /** When the entry began, by the monotonic clock, which no correction of the date moves. Unset if it is inherited. */
   readonly beganMs?: number | undefined;
-  /** When the problem ended, by the monotonic clock. */
-  readonly endedMs?: number | undefined;
-  /** When the problem was first missed, by the monotonic clock. Unset while its board cannot report it. */
-  readonly missedMs?: number | undefined;
+  readonly ended?: Sighting | undefined;
   /** An earlier leader has recorded it, and this one has not seen it yet. */
   readonly isInherited?: boolean;
 }
@@ -48,6 +49,8 @@ const inheritedMs = 2 * 60_000;
 const repeatMs = 10 * 60_000;
 /** From this count on, ends are not written, and the count only when it has doubled. */
 const flappingCount = 3;
+/** Each outage has an entry of its own. But if it keeps returning, the last of so many counts the rest. */
+const outagesApartMax = 5;
 
 interface Step {
   readonly incident: Incident | undefined;
@@ -71,54 +74,63 @@ export function planIncidents(before: Incidents, view: IncidentView): IncidentPl
 }
 
 function planPresent(key: string, problem: Problem, known: Incident | undefined, view: IncidentView): Step {
-  const { severity, namespace, node } = problem.details;
-  const isCritical = severity === "critical" || known?.isCritical === true;
+  const { details, nodes: boards, began } = problem;
+  const isApart = known?.ended !== undefined && isAbsence(key) && known.count === 1 && known.turn < outagesApartMax;
+  const continued = isApart ? undefined : known;
+  const isCritical = details.severity === "critical" || continued?.isCritical === true;
   const toDraft = ({ id, count }: Incident): HistoryDraft => ({
     ...describeEntry(key, problem),
     id,
     count,
     severity: isCritical ? "critical" : "warning",
     isOpen: true,
-    agoMs: view.monotonicMs - problem.firstSeenMs,
+    agoMs: view.monotonicMs - began.ms,
+    mayHaveBegunEarlier: began.mayBeEarlier,
   });
-  if (known !== undefined && known.endedMs === undefined) {
-    const incident = { ...known, node, isCritical, missedMs: undefined, isInherited: false };
+  if (known !== undefined && known.ended === undefined) {
+    const incident = { ...known, boards, isCritical, isInherited: false };
     return isCritical === known.isCritical ? { incident } : { incident, draft: toDraft(incident) };
   }
-  const againMs = Math.max(problem.firstSeenMs + lastsMs, view.startedMs + startMs) - view.monotonicMs;
+  const againMs = Math.max(findUntoldMs(key, problem, view) + lastsMs, view.startedMs + startMs) - view.monotonicMs;
   if (againMs > 0) return { incident: known, againMs };
-  const count = (known?.count ?? 0) + 1;
+  const count = (continued?.count ?? 0) + 1;
   const incident = {
-    id: known?.id ?? formatEntryId(key, view.nowMs),
-    namespace,
-    node,
+    id: continued?.id ?? formatEntryId(key, view.nowMs),
+    namespace: details.namespace,
+    boards,
     count,
+    turn: continued?.turn ?? (known?.turn ?? 0) + 1,
     isCritical,
     isOpen: true,
-    beganMs: known === undefined ? problem.firstSeenMs : known.beganMs,
+    beganMs: continued === undefined ? began.ms : continued.beganMs,
   };
-  const isDue = known?.isOpen !== true || isCritical !== known.isCritical || Number.isInteger(Math.log2(count));
+  const isDue = continued?.isOpen !== true || isCritical !== continued.isCritical || Number.isInteger(Math.log2(count));
   return isDue ? { incident, draft: toDraft(incident) } : { incident };
+}
+
+/** Returns since when no entry tells of the problem. A board may come back a little later than the rest of its site. */
+function findUntoldMs(key: string, { began, nodes: [board = ""] }: Problem, { problems }: IncidentView): number {
+  if (!key.endsWith(".offline")) return began.ms;
+  const site = problems.entries().find(([other, { nodes }]) => isSiteAway(other) && nodes.includes(board));
+  return Math.max(began.ms, site?.[1].goneMs ?? began.ms);
 }
 
 function planAbsent(key: string, known: Incident | undefined, view: IncidentView): Step {
   if (known === undefined) return { incident: undefined };
-  const { id, namespace, count, node, beganMs, endedMs } = known;
-  if (endedMs === undefined) {
-    if (problemAbsentForMs({ problem: key, node }, view) === undefined)
-      return { incident: { ...known, missedMs: undefined } };
-    const { missedMs = view.monotonicMs } = known;
-    const againMs = missedMs + (known.isInherited ? inheritedMs : findEndMs(key)) - view.monotonicMs;
-    if (againMs > 0) return { incident: { ...known, missedMs }, againMs };
-    return planAbsent(key, { ...known, endedMs: missedMs }, view);
+  const { id, namespace, count, boards, beganMs, ended } = known;
+  if (ended === undefined) {
+    const end = findProblemEnd(key, boards, view);
+    if (end === undefined) return { incident: known };
+    const againMs = end.ms + (known.isInherited && !isAbsence(key) ? inheritedMs : findEndMs(key)) - view.monotonicMs;
+    return againMs > 0 ? { incident: known, againMs } : planAbsent(key, { ...known, ended: end }, view);
   }
-  const endedAgoMs = view.monotonicMs - endedMs;
-  const lastedMs = beganMs === undefined ? undefined : endedMs - beganMs;
+  const endedAgoMs = view.monotonicMs - ended.ms;
+  const lastedMs = beganMs === undefined ? undefined : ended.ms - beganMs;
   const isOver = endedAgoMs >= repeatMs;
   const isEnding = known.isOpen && (isOver || count < flappingCount);
   return {
     incident: isOver ? undefined : { ...known, isOpen: known.isOpen && !isEnding },
-    ...(isEnding && { end: { id, namespace, count, endedAgoMs, lastedMs } }),
+    ...(isEnding && { end: { id, namespace, count, endedAgoMs, lastedMs, mayHaveEndedEarlier: ended.mayBeEarlier } }),
     ...(!isOver && { againMs: repeatMs - endedAgoMs }),
   };
 }

@@ -1,4 +1,5 @@
 /** From the fleet's objects, through a voter's telemetry and store, to a reader of the API. */
+
 import { expect, it } from "vitest";
 import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { nodeResource } from "#api/kinds/node.ts";
@@ -7,6 +8,7 @@ import { formatTime } from "#api/meta/time.ts";
 import { composeProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { makeDeployment, makeNode, makePod, readyConditions } from "#test/support/client/objects.ts";
 import { HistoryFleet } from "#test/support/history/history-fleet.ts";
+import { describeDuration } from "../../contract/wording.ts";
 
 const web = { namespace: "default", name: "web" };
 
@@ -93,8 +95,7 @@ it("ends a problem that was mended while there was no leader", async () => {
   await fleet.cutPower(fleet.clock.nowMs());
   await fleet.pass(130);
   const { entries } = await fleet.read();
-  expect(entries.map(({ isOpen }) => isOpen)).toEqual([undefined]);
-  expect(entries[0]?.durationSeconds).toBeCloseTo(100, -1);
+  expect(entries.map(describeDuration)).toEqual([expect.stringMatching(/^for at most (99|100) seconds$/)]);
 });
 
 it("does not add a power cut to a problem that began before the date was corrected", async () => {
@@ -113,7 +114,7 @@ it("does not add a power cut to a problem that began before the date was correct
   expect(entries.at(-1)).toMatchObject({ type: "absence", durationSeconds: 120 });
 });
 
-it("makes one entry of a flapping problem, with few writes", async () => {
+it("keeps the first outages of a flapping board apart, and counts the rest with few writes", async () => {
   const { fleet, setReady } = await openFleet();
   const writes = fleet.store.transactions;
   for (let round = 0; round < 40; round += 1) {
@@ -123,7 +124,9 @@ it("makes one entry of a flapping problem, with few writes", async () => {
     await fleet.pass(30);
   }
   await fleet.pass(700);
-  expect((await fleet.read()).entries).toMatchObject([{ count: 40, durationSeconds: 40 * 60 - 30 }]);
-  // Two beginnings and ends, the counts 3, 4, 8, 16 and 32, and the last end.
-  expect(fleet.store.transactions - writes - 80).toBe(10);
+  const single = { count: 1, durationSeconds: 30 };
+  const rest = { count: 36, durationSeconds: 36 * 60 - 30 };
+  expect((await fleet.read()).entries).toMatchObject([single, single, single, single, rest]);
+  // Six beginnings and ends, the counts 3, 4, 8, 16 and 32, and the last end.
+  expect(fleet.store.transactions - writes - 80).toBe(18);
 });

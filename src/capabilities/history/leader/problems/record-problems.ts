@@ -39,7 +39,7 @@ async function recordProblems(
   let problems: Problems | undefined;
   let cancelTimer = () => {};
 
-  function act(seen: Pick<IncidentView, "problems" | "isOffline" | "isReporting">): void {
+  function act(seen: Pick<IncidentView, "problems" | "presence" | "isReporting" | "caughtUpMs">): void {
     cancelTimer();
     const times = { startedMs, beganMs, monotonicMs: clock.monotonicMs(), nowMs: epochMs(clock.now()) };
     const plan = planIncidents(incidents, { ...seen, ...times });
@@ -50,8 +50,8 @@ async function recordProblems(
   }
 
   const unwatch = telemetry.watchAttention(
-    (attentions, view) => {
-      problems = trackProblems(problems, attentions, view, clock.monotonicMs());
+    (attentions, view, held) => {
+      problems = trackProblems(problems, new Map([...held, ...attentions]), view, clock.monotonicMs());
       act({ problems, ...describeBoards(view, clock.monotonicMs() - beganMs) });
     },
     { isPatient: true },
@@ -83,12 +83,12 @@ async function readOpenIncidents({ store }: FleetHistory, signal: AbortSignal): 
     const key = entry && findProblemKey(entry.id);
     if (entry === undefined || key === undefined) continue;
     const { id, namespace, count, severity, boards = [] } = entry;
-    const node = boards.length === 1 ? boards[0] : undefined;
     incidents.set(key, {
       id,
       namespace,
-      node,
+      boards,
       count,
+      turn: 1,
       isCritical: severity === "critical",
       isOpen: true,
       isInherited: true,

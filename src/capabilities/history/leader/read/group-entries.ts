@@ -1,40 +1,61 @@
 /** Joins the entries of boards to which the same happened at about the same time: one cause is one entry. Pure. */
+import { memoize } from "#lib/memoize.ts";
 import { describeOutage } from "../boards/plan.ts";
 import type { StoredEntry } from "../record/stored-entry.ts";
 
-/** Boards that get their power back together start within this time of each other. So do the turns of an upgrade. */
+/** The turns of an upgrade or a reboot follow each other within this time. */
 const gapMsMax = 5 * 60_000;
+/** Boards on one power line go offline within this time of each other, and start within it. */
+const spreadMsMax = 30_000;
 const namesMax = 10;
 
 /** `entries` are oldest first. A group stands at the place of its first entry, and has that one's id. */
 export function groupEntries(entries: readonly StoredEntry[]): StoredEntry[] {
+  const absences = entries.filter(({ type, count }) => type === "absence" && count === 1);
+  const findLossMs = memoize((boot: StoredEntry) => absences.find((absence) => covers(absence, boot))?.startMs);
   const groups: { readonly first: StoredEntry; readonly all: StoredEntry[] }[] = [];
-  const latest = new Map<string | undefined, StoredEntry[]>();
+  let recent: StoredEntry[][] = [];
   for (const entry of entries) {
-    const shared = entry.count === 1 ? entry.shared : undefined;
-    const group = latest.get(shared);
-    if (group !== undefined && belongsTo(group, entry)) {
+    recent = recent.filter((group) => entry.startMs - (group.at(-1)?.startMs ?? 0) <= gapMsMax);
+    const isShared = entry.count === 1 && entry.shared !== undefined;
+    const group = recent.findLast((all) => isShared && all.every((other) => haveOneCause(other, entry, findLossMs)));
+    if (group !== undefined) {
       group.push(entry);
       continue;
     }
     const all = [entry];
     groups.push({ first: entry, all });
-    if (shared !== undefined) latest.set(shared, all);
+    if (isShared) recent.push(all);
   }
   return groups.map(({ first, all }) => (all.length === 1 ? first : joinEntries(first, all)));
 }
 
-/** A board's second start has another cause than its first. */
-function belongsTo(group: readonly StoredEntry[], { startMs, boards }: StoredEntry): boolean {
-  const isNear = startMs - (group.at(-1)?.startMs ?? 0) <= gapMsMax;
-  return isNear && !group.some((each) => each.boards?.[0] === boards?.[0]);
+/** Whether the board has started during this absence, or just at its end. */
+function covers({ boards, startMs, lastedMs = Number.POSITIVE_INFINITY }: StoredEntry, boot: StoredEntry): boolean {
+  const isDuring = startMs <= boot.startMs && boot.startMs <= startMs + lastedMs + spreadMsMax;
+  return isDuring && boards?.includes(boot.boards?.[0] ?? "") === true;
+}
+
+function haveOneCause(
+  earlier: StoredEntry,
+  later: StoredEntry,
+  findLossMs: (boot: StoredEntry) => number | undefined,
+): boolean {
+  // A board's second start has another cause than its first.
+  if (earlier.shared !== later.shared || earlier.boards?.[0] === later.boards?.[0]) return false;
+  if (later.severity === "info") return true;
+  // Accidents have one cause only if the boards were down together, from the same time to the same time.
+  const apartMs = later.startMs - earlier.startMs;
+  if (apartMs > Math.min(spreadMsMax, later.offMsMax ?? spreadMsMax)) return false;
+  return Math.abs((findLossMs(earlier) ?? earlier.startMs) - (findLossMs(later) ?? later.startMs)) <= spreadMsMax;
 }
 
 function joinEntries(first: StoredEntry, all: readonly StoredEntry[]): StoredEntry {
   const boards = all.flatMap((entry) => entry.boards ?? []).sort();
   const more = boards.length > namesMax ? ` and ${boards.length - namesMax} more` : "";
   const bounds = all.flatMap(({ offMsMax }) => offMsMax ?? []);
-  const outage = bounds.length === 0 ? "" : ` ${describeOutage(Math.min(...bounds))}`;
+  const offMsMax = bounds.length === all.length ? Math.max(...bounds) : undefined;
+  const outage = bounds.length === 0 ? "" : ` ${describeOutage(offMsMax)}`;
   return {
     ...first,
     title: `${boards.length} boards ${first.shared}`,

@@ -20,16 +20,21 @@ export function applyDraft(known: StoredEntry | undefined, draft: HistoryDraft, 
   if (known === undefined) {
     if ((draft.agoMs ?? 0) > lifetimes.history.ageMs) return undefined;
     const agoMs = limitDurationMs(draft.agoMs ?? 0);
-    const start = { startsAt: formatTime(at.dateMs - agoMs), startMs: at.ms - agoMs };
+    const start = {
+      startsAt: formatTime(at.dateMs - agoMs),
+      startMs: at.ms - agoMs,
+      mayHaveBegunEarlier: draft.mayHaveBegunEarlier || undefined,
+    };
     return { ...describeDraft(draft), ...start, ...(isOpen ? { isOpen } : { lastedMs }), count, writtenMs: at.ms };
   }
   const isNews = count > known.count || (known.isOpen === true && (!isOpen || severity !== known.severity));
   if (!isNews) return undefined;
-  const { startsAt, startMs, namespaceUid } = known;
+  const { startsAt, startMs, mayHaveBegunEarlier, namespaceUid } = known;
   return {
     ...describeDraft(draft),
     startsAt,
     startMs,
+    mayHaveBegunEarlier,
     namespaceUid,
     ...(isOpen ? { isOpen } : { lastedMs: lastedMs ?? measureMs(known, draft, at) }),
     count: Math.max(count, known.count),
@@ -41,7 +46,8 @@ export function applyDraft(known: StoredEntry | undefined, draft: HistoryDraft, 
 export function applyEnd(known: StoredEntry | undefined, end: HistoryEnd, at: Moment): StoredEntry | undefined {
   if (known?.isOpen !== true) return undefined;
   const count = Math.max(end.count ?? 1, known.count);
-  return { ...known, isOpen: undefined, lastedMs: measureMs(known, end, at), count };
+  const mayHaveEndedEarlier = end.mayHaveEndedEarlier || undefined;
+  return { ...known, isOpen: undefined, lastedMs: measureMs(known, end, at), mayHaveEndedEarlier, count };
 }
 
 function measureMs({ startMs }: StoredEntry, { endedAgoMs = 0, lastedMs }: HistoryEnd, at: Moment): number {

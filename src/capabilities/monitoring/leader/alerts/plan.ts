@@ -7,13 +7,23 @@ import { formatTime, parseTime } from "#api/meta/time.ts";
 import { chooseSurplus } from "#lib/choose-surplus.ts";
 import { fnv1a } from "#lib/fnv.ts";
 import { lifetimes } from "#lib/lifetimes.ts";
-import { endMs, findEndMs, isSiteAway, lastsMs, type Problem } from "#telemetry/attention/lasting-problems.ts";
-import { type ProblemView, problemAbsentForMs } from "#telemetry/attention/problem-absence.ts";
+import {
+  endMs,
+  findEndMs,
+  isAbsence,
+  isSiteAway,
+  lastsMs,
+  type Problem,
+} from "#telemetry/attention/lasting-problems.ts";
+import { findProblemEnd, type ProblemView } from "#telemetry/attention/problem-absence.ts";
+import type { Sighting } from "#telemetry/topics/fleet-view.ts";
 import type { Alert, AlertReceiver } from "../../contract/alert-receiver.ts";
 import { receiverProblemId } from "../outlet-troubles.ts";
 
 export interface AlertView extends ProblemView {
   readonly isCordoned: (node: string) => boolean;
+  /** By how much this leader's clock has been set forward since it has dated the alert with this id. */
+  readonly findClockStepMs: (id: string) => number;
   readonly nowMs: number;
 }
 
@@ -53,18 +63,19 @@ export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan 
 
   // The overflow alert ends together with the next other alert, or at once if it is the last.
   const overflowMs = left.length > 0 ? undefined : open.size > 1 ? joinsMs : endMs;
-  const absences = new Map(
-    lasting.map((alert) => [alert, alert.problem === overflow ? overflowMs : problemAbsentForMs(alert, view)]),
-  );
+  const findEnd = ({ problem, node }: Alert): Sighting | undefined => {
+    if (problem !== overflow) return findProblemEnd(problem, node === undefined ? [] : [node], view);
+    return overflowMs === undefined ? undefined : { ms: monotonicMs - overflowMs, mayBeEarlier: false };
+  };
+  const ends = new Map(lasting.map((alert) => [alert, findEnd(alert)]));
   const endsInMs = new Map(
-    Array.from(absences).flatMap(([alert, ms]) => (ms === undefined ? [] : [[alert, findEndMs(alert.problem) - ms]])),
+    Array.from(ends).flatMap(([alert, end]) => (end ? [[alert, end.ms + findEndMs(alert.problem) - monotonicMs]] : [])),
   );
   const isEnding = endsInMs.values().some((ms) => ms <= 0);
-  const after = known.map((alert) =>
-    isEnding && (endsInMs.get(alert) ?? endMs) <= endMs - joinsMs
-      ? endAlert(alert, nowMs - (absences.get(alert) ?? 0))
-      : alert,
-  );
+  const after = known.map((alert) => {
+    const end = ends.get(alert);
+    return end && isEnding && (endsInMs.get(alert) ?? endMs) <= endMs - joinsMs ? endAlert(alert, end, view) : alert;
+  });
 
   const delays = [silenceMs, ...waiting.map((each) => lastsMs - problemAgeMs(each)), ...endsInMs.values()];
   return {
@@ -136,27 +147,40 @@ function summarizeExcessProblems(left: readonly Entry[]): Problem {
     failingPods: [],
     sinceMs: left[0]?.[1].sinceMs ?? 0,
     nodes: [],
+    began: { ms: left[0]?.[1].firstSeenMs ?? 0, mayBeEarlier: false },
     firstSeenMs: left[0]?.[1].firstSeenMs ?? 0,
   };
 }
 
 function startAlert(key: string, problem: Problem, { spec }: AlertReceiver, { nowMs, monotonicMs }: AlertView): Alert {
   const { log, ...details } = problem.details;
-  const seenMs = nowMs - (monotonicMs - problem.firstSeenMs);
-  const isDatePlausible = problem.sinceMs < seenMs && seenMs - problem.sinceMs < ageMsMax;
+  const { sinceMs, began } = problem;
+  const isDatePlausible = sinceMs < began.ms && began.ms - sinceMs < ageMsMax;
+  // The objects know when a problem began, except for an absence: a board is marked as lost only when a leader misses it.
+  const isStartUnknown = began.mayBeEarlier && (isAbsence(key) || !isDatePlausible);
   return {
     id: `${Math.floor(nowMs / 1000).toString(36)}-${fnv1a(key).toString(36)}`,
     problem: key,
     ...details,
     // Logs may contain secrets, so only a receiver that asks for them gets them.
     ...(spec.logLines === true && log !== undefined && { log }),
-    startsAt: formatTime(isDatePlausible ? problem.sinceMs : seenMs),
+    startsAt: formatTime(nowMs - monotonicMs + (isDatePlausible ? sinceMs : began.ms)),
+    ...(isStartUnknown && { mayHaveBegunEarlier: true }),
   };
 }
 
-function endAlert(alert: Alert, goneMs: number): Alert {
-  // Alertmanager refuses an end before the beginning, which a clock that was set back would give.
-  return { ...alert, endsAt: formatTime(Math.max(goneMs, parseTime(alert.startsAt) ?? 0)) };
+function endAlert(alert: Alert, end: Sighting, { nowMs, monotonicMs, findClockStepMs }: AlertView): Alert {
+  const startMs = (parseTime(alert.startsAt) ?? 0) + findClockStepMs(alert.id);
+  const goneMs = nowMs - monotonicMs + end.ms;
+  // Alertmanager refuses an end before the beginning, which an earlier leader's wrong clock would give.
+  const isMisdated = goneMs < startMs;
+  return {
+    ...alert,
+    startsAt: formatTime(startMs),
+    endsAt: formatTime(Math.max(goneMs, startMs)),
+    ...(isMisdated && { mayHaveBegunEarlier: true }),
+    ...((isMisdated || end.mayBeEarlier) && { mayHaveEndedEarlier: true }),
+  };
 }
 
 /** Drops the oldest of the incidents that began and ended before they could be sent, from the namespace with the most. */

@@ -66,6 +66,18 @@ describe("an alert", () => {
     expect((await receiver()).status.alerts).toBeUndefined();
   });
 
+  it("tells how long its problem has lasted, although other problems change while it ends", async () => {
+    const { set, pass, messages, fleet } = await openAlertBench();
+    await pass(60, 60);
+    set(["approval.shop.deployments.web.rest", { title: "web waits for approval" }]);
+    await pass(100, 20);
+    // The next change of the problems comes just before the sender's timer.
+    fleet.clock.after(10_000, () => set());
+    set();
+    await pass(20, 20);
+    expect(messages()[1].message).toMatch(/^It lasted 100 seconds, from /);
+  });
+
   it("groups the boards of a site, and the pods of an application; a flood does not crowd out a board", async () => {
     const { set, pass, messages, receiver } = await openAlertBench();
     set(offline("a"));

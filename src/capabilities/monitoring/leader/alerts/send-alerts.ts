@@ -25,7 +25,7 @@ import { addCrashLogs } from "./crash-logs.ts";
 import { findDashboardUrl } from "./dashboard-links.ts";
 import { deliverBatch } from "./deliver.ts";
 import { chooseTimeZone } from "./local-times.ts";
-import { type AlertView, type Batch, markBatchDelivered, nextAlertBatch, planAlerts } from "./plan.ts";
+import { type AlertPlan, type AlertView, type Batch, markBatchDelivered, nextAlertBatch, planAlerts } from "./plan.ts";
 import { testProblem } from "./wording.ts";
 
 const retry = { delayMsMin: 2_000, delayMsMax: 30_000 };
@@ -62,11 +62,13 @@ class AlertSender {
   readonly #turns = new AlertTurns();
   #problems: Problems | undefined;
   #view: TroubleView | undefined;
-  #boards: Pick<AlertView, "isCordoned" | "isOffline" | "isReporting"> = {
+  #boards: Pick<AlertView, "isCordoned" | "presence" | "isReporting" | "caughtUpMs"> = {
     isCordoned: () => false,
-    isOffline: () => false,
+    presence: () => ({ state: "online" }),
     isReporting: () => false,
   };
+  /** For each alert that this leader has begun: its date minus its monotonic time at that moment. */
+  #dateOffsetsMs: ReadonlyMap<string, number> = new Map();
   #failures = 0;
   /** The three times are those of the monotonic clock. */
   #retryAtMs = 0;
@@ -98,11 +100,9 @@ class AlertSender {
     this.#resetBackoffOnChange(receiver);
     const test = receiver.metadata.annotations?.[testAnnotation];
     if (test && test !== receiver.status.test?.id) return this.#sendTestAlert(receiver, test);
-    const moment = { nowMs: epochMs(clock.now()), monotonicMs: clock.monotonicMs() };
-    const view = { ...this.#boards, ...moment, problems: this.#problems ?? new Map(), beganMs: this.#beganMs };
     const { alerts: planned, againMs } =
-      receiver.spec.type === "heartbeat" ? { alerts: [], againMs: never } : planAlerts(receiver, view);
-    const alerts = await addCrashLogs(this.#context, receiver, planned, view.problems, this.#job.signal);
+      receiver.spec.type === "heartbeat" ? { alerts: [], againMs: never } : this.#plan(receiver);
+    const alerts = await addCrashLogs(this.#context, receiver, planned, this.#problems ?? new Map(), this.#job.signal);
     await this.#writeStatus({ alerts: [...alerts] });
     const turn = this.#turns.take(alerts, clock.monotonicMs());
     const news = nextAlertBatch(turn.alerts);
@@ -115,6 +115,26 @@ class AlertSender {
     if (dueMs > clock.monotonicMs()) return Math.min(againMs, turn.againMs, dueMs - clock.monotonicMs());
     await this.#sendBatch(receiver, news ?? { status: "firing", alerts: known });
     return 0;
+  }
+
+  #plan(receiver: AlertReceiver): AlertPlan {
+    const { clock } = this.#context;
+    const nowMs = epochMs(clock.now());
+    const monotonicMs = clock.monotonicMs();
+    const offsetMs = nowMs - monotonicMs;
+    const offsetsMs = this.#dateOffsetsMs;
+    const plan = planAlerts(receiver, {
+      ...this.#boards,
+      problems: this.#problems ?? new Map(),
+      findClockStepMs: (id) => Math.round((offsetMs - (offsetsMs.get(id) ?? offsetMs)) / 1000) * 1000,
+      beganMs: this.#beganMs,
+      nowMs,
+      monotonicMs,
+    });
+    const stored = new Set(receiver.status.alerts?.map(({ id }) => id));
+    const own = plan.alerts.filter(({ id }) => offsetsMs.has(id) || !stored.has(id));
+    this.#dateOffsetsMs = new Map(own.map(({ id }) => [id, offsetsMs.get(id) ?? offsetMs]));
+    return plan;
   }
 
   /** The interval at which the receiver gets a request although nothing has changed. */

@@ -1,6 +1,6 @@
 /** The text of a message for a person: what has happened, where, since when, and what to do. Pure. */
 
-import { formatDuration } from "#lib/duration-text.ts";
+import { formatSpan } from "#lib/duration-text.ts";
 import { utf8Length } from "#lib/utf8-length.ts";
 import { describeImpact } from "#telemetry/attention/describe-impact.ts";
 import { isSiteAway } from "#telemetry/attention/lasting-problems.ts";
@@ -123,8 +123,8 @@ function describePlaceAndTime(alert: Alert, setting: MessageSetting): string {
   if (problem === testProblem) return `sent at ${start}`;
   const isPlaceKnown = boards === undefined || isAbsence(alert) || title.split(/[\s:,]+/).includes(boards);
   const place = isPlaceKnown ? "" : `on ${boards} `;
-  if (endsAt === undefined) return `${place}since ${start}`;
-  const duration = formatDuration(Date.parse(endsAt) - Date.parse(startsAt));
+  if (endsAt === undefined) return `${place}since ${alert.mayHaveBegunEarlier ? "at least " : ""}${start}`;
+  const duration = formatSpan(Date.parse(endsAt) - Date.parse(startsAt), alert);
   const lasted = isAbsence(alert) ? "it was away for" : "it lasted";
   return `${place}${lasted} ${duration}, from ${start} to ${formatClockTime(endsAt, setting)}`;
 }

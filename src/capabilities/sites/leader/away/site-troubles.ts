@@ -27,6 +27,7 @@ export function mergeSiteTroubles(found: Findings, plan: SitesPlan, applications
         found.troubles.delete(id);
     } else if (!isOlderThanAbsence(found, id, trouble, absence)) {
       found.troubles.delete(id);
+      if (absence.kind !== "away" && isOfflineTrouble(id, trouble)) found.held.set(id, trouble);
       if (trouble.severity === "critical") critical.add(absence.site.name);
     }
   }
@@ -37,6 +38,7 @@ export function mergeSiteTroubles(found: Findings, plan: SitesPlan, applications
     const severity = critical.has(site.name) ? "critical" : "warning";
     const delayMs = findSiteAlertDelayMs(site);
     found.addFrom(id, { ...trouble, severity }, delayMs === 0 ? 0 : absence.sinceMs + delayMs);
+    if (!found.troubles.has(id)) found.held.set(id, trouble);
   }
   found.scheduleRecheck(plan.recheckMs);
 }

@@ -3,6 +3,7 @@ import { SharedInformers } from "#client/shared-informers.ts";
 import { epochMs } from "#lib/dates.ts";
 import type { TroubleView } from "#telemetry/attention/plan.ts";
 import { Findings } from "#telemetry/attention/trouble.ts";
+import { LeaderWatch } from "#telemetry/availability/leader-watch.ts";
 import { StandbyFleet } from "#test/support/capabilities/sites/leader/standbys/standby-fleet.ts";
 import { standbysTelemetry } from "./standbys-telemetry.ts";
 
@@ -17,6 +18,7 @@ it("a workload that lacks a standby for five minutes needs attention, unless a b
     ownBoard: "b1",
     informers,
     boards,
+    leaders: new LeaderWatch(clock),
     follow: (resource) => informers.for(resource).cache,
     republish() {},
   });

@@ -73,18 +73,22 @@ export async function openAlertBench(spec: object = {}) {
   const listeners = new Set<AttentionListener>();
   let problems = new Map<string, Attention>();
   const tell = (listener: AttentionListener) =>
-    listener(problems, {
-      nodes: ["shed", "hall"].map((name) => makeNode(name, { spec: { unschedulable: name === state.cordoned } })),
-      presence: (node) => ({ state: node === state.away ? "offline" : "online" }),
-      metrics: () => undefined,
-      isVoter: () => false,
-      nowMs: clock.nowMs(),
-      pods: [],
-      applications: state.applications,
-      services: [],
-      volumes: [],
-      claims: [],
-    });
+    listener(
+      problems,
+      {
+        nodes: ["shed", "hall"].map((name) => makeNode(name, { spec: { unschedulable: name === state.cordoned } })),
+        presence: (node) => ({ state: node === state.away ? "offline" : "online" }),
+        metrics: () => undefined,
+        isVoter: () => false,
+        nowMs: clock.nowMs(),
+        pods: [],
+        applications: state.applications,
+        services: [],
+        volumes: [],
+        claims: [],
+      },
+      new Map(),
+    );
   const carrier: Carrier = {
     ...outsideCarrier,
     request(...request) {
