@@ -11,6 +11,7 @@ import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodActive, isPodFinished } from "#api/kinds/pod-state.ts";
 import { podProjectLabel } from "#api/rules/applications/application-ref.ts";
 import { affectsPlacement } from "#api/rules/daemon-set/placement.ts";
+import { isRetired } from "#api/rules/manifests/plan-prune.ts";
 import { podOwner } from "#api/rules/pod-owner.ts";
 import { hasHostPortConflict } from "#api/rules/scheduling/host-port-conflict.ts";
 import { hasSpace } from "#api/rules/scheduling/shortages.ts";
@@ -199,6 +200,8 @@ export class HeldRooms {
     const workload = this.#workloads.get(resource)?.cache.get(`${pod.metadata.namespace}/${name}`);
     const node = this.#nodes.cache.get(board);
     if (workload === undefined || node === undefined) return 0;
+    // The global service that takes its place may need the room.
+    if (workload.kind === "Deployment" && isRetired(workload)) return 0;
     const placed =
       workload.kind === "DaemonSet"
         ? this.#options.podsByBoard

@@ -553,6 +553,17 @@ describe("a Compose project with global services", () => {
       expect((await get(path)).metadata.ownerReferences).toMatchObject([{ kind: "Project", controller: true }]);
   });
 
+  it("leaves a removed service to its Project also in the manifests of `convert`", async () => {
+    const saveManifests = (...names: string[]) => {
+      const services = names.map((name) => `${name}: {image: a, deploy: {mode: global}}`);
+      const { all } = converted(`name: barn\nservices: {${services.join(", ")}}`, { namespace: "default" });
+      return save({ "barn.yaml": all.map((object) => JSON.stringify(object)).join("\n---\n") });
+    };
+    await saveManifests("fan", "lamp");
+    expect(await saveManifests("lamp")).toMatch(/^Synced/);
+    expect((await get(`${sets}/fan`)).metadata.ownerReferences).toMatchObject([{ name: "default.barn" }]);
+  });
+
   it("is not applied again after the fleet's rollback, until a service changes", async () => {
     const good = { project: await get(project), till: await get(`${sets}/till`) };
     await saveShop({ till: "v2" });

@@ -4,8 +4,9 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, assert, beforeEach, expect, it } from "vitest";
 import type { ApiRequest, ApiTransport } from "#api/exchange.ts";
+import { podIsolation } from "#api/rules/network-policy/pod-isolation.ts";
 import { listOwnSiblingGroups, readOwnCopies } from "#capabilities/compose/contract/siblings.ts";
 import { describeCommit } from "#capabilities/compose/linux/describe-commit.ts";
 import { administrator, type Loose } from "#test/support/apiserver/test-api.ts";
@@ -228,6 +229,138 @@ it("keeps each board's own database while that service becomes a replicated one,
   expect(await countImage("central")).toBe(1);
   await run("rollout unpin app/shop --board b2");
   await settles("db=v2 till=v1");
+});
+
+it("retires a removed service also with the manifests of `convert`", async () => {
+  const apply = async (services: Services, command = "apply") => {
+    write(services);
+    changeFiles(home, { "all.yaml": (await bramble(`convert ${home}/compose.yaml`)).out });
+    const { out, err } = await bramble(`${command} -f ${home}/all.yaml --prune -l bramble.io/compose-project=shop`);
+    return out + err;
+  };
+  await apply({ db: "v1", till: "v1" });
+  await settles("db=v1 till=v1");
+  await run("rollout pin app/shop --board b2");
+  for (const preview of ["diff", "apply --dry-run=server"])
+    expect(await apply({ till: "v1" }, preview)).toContain("daemonset.apps/db stays while a board needs it");
+  expect((await get("daemonset db")).metadata.ownerReferences).toBeUndefined();
+  expect(await apply({ till: "v1" })).not.toContain("pruned");
+  await settles("till=v1", "db=v1 till=v1");
+  expect(await apply({ till: "v1" })).not.toContain("db");
+  expect(await resolveOn("b2", "till", "db")).toEqual(["db-address"]);
+  await run("rollout unpin app/shop --board b2");
+  await until("it is deleted", async () => !(await listNames("daemonsets,services")).some((name) => /^db/.test(name)));
+});
+
+/** Lists as `80>3000` where a board's pod of `till` is reached: through the Services of its site and name, and by host ports. */
+async function listWaysIn(board: string): Promise<string[]> {
+  const pod = (await fleet.base.pods()).find(({ spec }) => spec.nodeName === board);
+  assert(pod !== undefined);
+  const { items } = await get("services,endpointslices,ingresses,networkpolicies");
+  const list = (kind: string): Loose[] => items.filter((each: Loose) => each.kind === kind);
+  const backend = list("Ingress")[0]?.spec.rules[0].http.paths[0].backend.service.name;
+  const ofServices = list("Service")
+    .filter(({ metadata, spec }) => metadata.name === backend || spec.type === "LoadBalancer")
+    .flatMap(({ metadata, spec }) =>
+      list("EndpointSlice")
+        .filter((slice) => slice.metadata.labels["kubernetes.io/service-name"] === metadata.name)
+        .filter(({ endpoints }) => endpoints.some(({ nodeName }: Loose) => nodeName === board))
+        .flatMap(({ ports = [] }) => ports)
+        .map(({ name, port }) => `${spec.ports.find((each: Loose) => each.name === name).port}>${port}`),
+    );
+  const open = podIsolation(pod, list("NetworkPolicy"))?.ingress?.find(({ peers }) => peers === undefined)?.ports;
+  const ofHost = (pod.spec.containers[0]?.ports ?? [])
+    .filter(
+      ({ hostPort, containerPort }) =>
+        hostPort && open?.some((port) => "first" in port && port.first === containerPort),
+    )
+    .map(({ hostPort, containerPort }) => `${hostPort}>${containerPort}`);
+  return [...ofServices, ...ofHost].sort();
+}
+
+it.each([
+  ["its own networks", {}],
+  ["the fleet's network", { "bramble.io/network": "fleet" }],
+])("keeps each board's ports and site as in its revision, on %s", async (_, network) => {
+  const till = (image: string, published: number, target: number) => ({
+    till: {
+      image,
+      ports: [`${published}:${target}`],
+      labels: { ...network, "traefik.http.routers.till.rule": "Host(`till.example.com`)" },
+    },
+  });
+  const first = ["8080>3000", "80>3000"];
+  await up(till("v1", 8080, 3000));
+  await settles("till=v1");
+  await up(till("crashes", 9090, 4000));
+  await until("it is undone", async () => (await readNumber()) === 1);
+  await settles("till=v1");
+  for (const board of ["b1", "b2"]) expect(await listWaysIn(board)).toEqual(first);
+
+  await run("rollout pin app/shop --board b2");
+  await up(till("v2", 8080, 5000));
+  await settles("till=v2", "till=v1");
+  expect([await listWaysIn("b1"), await listWaysIn("b2")]).toEqual([["8080>5000", "80>5000"], first]);
+  await up(till("v3", 9090, 4000));
+  await settles("till=v3", "till=v1");
+  expect([await listWaysIn("b1"), await listWaysIn("b2")]).toEqual([["80>4000", "9090>4000"], first]);
+
+  await run("rollout unpin app/shop --board b2");
+  await settles("till=v3");
+  await up(till("v3", 9090, 4000));
+  expect(JSON.stringify((await get("services")).items.map(({ spec }: Loose) => spec))).not.toContain("tcp-8080");
+});
+
+it("keeps a replicated service with a port of its board until that board's turn makes it global", async () => {
+  const placement = { constraints: ["node.hostname == b1"] };
+  const web = { image: "central", ports: ["8080:80"], deploy: { placement } };
+  const readCentral = async () =>
+    (await fleet.base.pods()).filter(({ spec }) => spec.containers[0]?.image === "central" && spec.nodeName);
+  await up({ till: "v1", web, api: { image: "api", ports: ["81:80"], deploy: {} } });
+  await until("all run", async () => (await fleet.base.pods()).length === 6);
+  await fleet.small.pass(10_000);
+  const global = (image: string) => ({
+    till: "v1",
+    web: { image, ports: ["8080:80"] },
+    api: { image: "v1", ports: ["81:80"] },
+  });
+  const countOwn = async () => (await fleet.boards()).filter((board) => /web=v2/.test(board)).length;
+  await up(global("crashes"));
+  await until("it gives way", async () => (await readCentral()).length === 0);
+  await until("it is back", async () => (await readCentral()).length === 1);
+  await fleet.small.pass(15_000);
+
+  const [central] = await readCentral();
+  await run("rollout pin app/shop --board b1");
+  await up(global("v2"));
+  await until("three boards have their own", async () => (await countOwn()) === 3);
+  await fleet.small.pass(15_000);
+  expect((await readCentral()).map(({ metadata }) => metadata.uid)).toEqual([central?.metadata.uid]);
+  expect(await listNames("services")).toContain("api-ports");
+
+  await run("rollout unpin app/shop --board b1");
+  await until("all boards have their own", async () => (await countOwn()) === 4);
+  expect(await readCentral()).toEqual([]);
+  await until("they are deleted", async () => (await listNames("deployments")).length === 0);
+  expect(await listNames("services")).not.toContain("api-ports");
+});
+
+it("names changes by the keys of the Compose file, and warns of nothing at `down`", async () => {
+  await up({ db: "v1", till: "v1" });
+  await settles("db=v1 till=v1");
+  for (const command of ["serve", "rest"]) {
+    await up({ db: "v1", till: { image: "v1", command, working_dir: "/srv" } });
+    await fleet.small.pass(10_000);
+  }
+  const history = await run("rollout history app/shop");
+  expect(history).toContain("till: command added, working_dir added");
+  expect(history).toContain("till: values secret/till-environment: command");
+  // The Project goes last, when the pods have ended.
+  await run("delete daemonset db -n shop --wait=false");
+  await fleet.small.pass(200);
+  await run("delete daemonset till -n shop --wait=false");
+  await fleet.small.pass(60_000);
+  expect((await get("events")).items.filter(({ type }: Loose) => type === "Warning")).toEqual([]);
 });
 
 it("returns files, values and templates to a revision, under its number, also after an interruption", async () => {

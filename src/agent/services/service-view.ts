@@ -223,7 +223,7 @@ export class ServiceView {
       isLocal: node === this.#node,
       hostname: endpointHostname(service.metadata.name, pod),
       ...endpointState(service.spec, pod),
-      ports: endpointPorts(service.spec.ports ?? [], pod),
+      ports: endpointPorts(service.metadata.name, service.spec.ports ?? [], pod),
     };
   }
 }

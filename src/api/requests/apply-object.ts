@@ -1,7 +1,7 @@
 /** Server-side apply, and the choice of what to prune afterwards, for commands, pages and sources. */
 
 import { type PlainObject, plainObjectSchema } from "../rules/manifests/manifest-object.ts";
-import { planPrune, sourceAnnotation } from "../rules/manifests/plan-prune.ts";
+import { isRetired, planPrune, sourceAnnotation } from "../rules/manifests/plan-prune.ts";
 import type { SendRequest } from "../send-request.ts";
 import { warn } from "../typed-requests.ts";
 import { withinNamespaceQuery } from "../within-namespace.ts";
@@ -48,7 +48,7 @@ export function chooseLeftovers(
   io: Parameters<typeof warn>[0],
 ): readonly PlainObject[] {
   const candidates = listed
-    .filter((live) => wasApplied(live, fieldManager))
+    .filter((live) => wasApplied(live, fieldManager) && !isRetired(live))
     .map((live) => ({ live, shown: formatPlainName(live) }))
     .sort((one, other) => (one.shown < other.shown ? -1 : 1));
   const { remove, spare } = planPrune(candidates, new Set(present.map(({ metadata }) => metadata.uid)));

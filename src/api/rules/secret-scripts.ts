@@ -7,6 +7,14 @@ export function isAddedVariable(name: string): boolean {
   return name.startsWith(addedPrefix);
 }
 
+/** Returns the name that the user knows: for a part of a command, its key in the Compose file. */
+export function nameVariable(name: string): string {
+  if (!isAddedVariable(name)) return name;
+  const ending = name.slice(addedPrefix.length).toLowerCase();
+  if (/^\d/.test(ending)) return "command";
+  return ending.startsWith("health") ? "healthcheck" : (/^(post_start|pre_stop)/.exec(ending)?.[0] ?? "labels");
+}
+
 /** Ends the name of a variable that has only assignments and quoted words, which can also run without a shell. */
 export const wordsSuffix = "CMD";
 

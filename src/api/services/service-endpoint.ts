@@ -2,12 +2,14 @@
  * Turns a pod into an endpoint of a Service. The fleet's EndpointSlices and the boards use the same functions, so that
  * they cannot disagree.
  */
+
 import { ownValue } from "#lib/own-value.ts";
 import { findNamedPort } from "../kinds/named-port.ts";
 import type { Pod } from "../kinds/pod.ts";
 import { isPodFinished, isPodReady } from "../kinds/pod-state.ts";
 import type { ServicePort, ServiceSpec } from "../kinds/service-spec.ts";
 import type { BoardEndpointPort } from "./board-service.ts";
+import { podTargets } from "./pod-targets.ts";
 
 /** The label of an EndpointSlice that names its Service. */
 export const serviceNameLabel = "kubernetes.io/service-name";
@@ -48,10 +50,15 @@ export function endpointHostname(service: string, { spec }: Pick<Pod, "spec">): 
   return spec.subdomain === service && spec.hostname !== "" ? spec.hostname : undefined;
 }
 
-/** Resolves the Service's target ports for a pod. Skips named ports that the pod does not have. */
-export function endpointPorts(ports: readonly ServicePort[], pod: Pick<Pod, "spec">): readonly BoardEndpointPort[] {
+/** Resolves these ports of the named Service for a pod. Skips those that the pod does not have. */
+export function endpointPorts(
+  service: string,
+  ports: readonly ServicePort[],
+  pod: Pick<Pod, "metadata" | "spec">,
+): readonly BoardEndpointPort[] {
+  const own = ownValue(podTargets.read(pod).value, service);
   return ports.flatMap((port) => {
-    const number = targetPort(port, pod);
+    const number = own === undefined ? targetPort(port, pod) : ownValue(own, port.name ?? "");
     return number === undefined ? [] : [{ name: port.name ?? "", protocol: port.protocol, port: number }];
   });
 }

@@ -68,7 +68,7 @@ async function applyObjects(session: ObjectSession, batch: Batch, flags: ApplyFl
   }
   const objects = applied.map(({ after }) => after);
   if (isDocument) session.io.verbatim.out(formatObjects(objects, flags.output, objects.length === 1));
-  for (const live of await (batch.findLeftovers?.() ?? findObjectsToPrune(session, objects, flags))) {
+  for (const live of await (batch.findLeftovers?.() ?? findObjectsToPrune(session, objects, flags, batch.retire))) {
     const { name, namespace } = live.metadata;
     const path = session.pathOf({ kind: session.kinds.kindOfObject(live.apiVersion, live.kind), name }, namespace);
     await deleteObject(session.request, live, { path, isDryRun: flags.dryRun });

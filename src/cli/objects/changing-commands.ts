@@ -38,7 +38,11 @@ export function addChangingCommands(
       const session = await open(flags);
       const beforeObject = await step?.(session, flags.dryRun);
       for (const batch of await input.batches(session, { ...flags, isPreview: flags.dryRun }))
-        await (await import("./apply-command.ts")).applyBatch(session, { ...batch, beforeObject }, flags);
+        await (await import("./apply-command.ts")).applyBatch(
+          session,
+          { ...batch, beforeObject, retire: input.retire },
+          flags,
+        );
     });
   addManifestOptions(
     program.command("diff").description("show what apply would change; exit with 1 if anything would"),
@@ -53,7 +57,7 @@ export function addChangingCommands(
         let differs = false;
         for (const batch of await input.batches(session, { ...flags, isPreview: true })) {
           await batch.prepare?.(true);
-          differs = (await diffObjects(session, batch, flags)) || differs;
+          differs = (await diffObjects(session, { ...batch, retire: input.retire }, flags)) || differs;
         }
         return differs;
       }),

@@ -39,7 +39,8 @@ export async function diffObjects(
     );
   }
   const objects = applied.map(({ after }) => after);
-  const leftovers = await (batch.findLeftovers?.() ?? findObjectsToPrune(session, objects, flags));
+  const leftovers = await (batch.findLeftovers?.() ??
+    findObjectsToPrune(session, objects, { ...flags, dryRun: true }, batch.retire));
   const text = [
     ...applied.map(({ shown, before, after }) => objectDiff(shown, before, after)),
     ...leftovers.map((live) => objectDiff(formatPlainName(live), live, undefined)),

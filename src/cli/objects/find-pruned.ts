@@ -14,6 +14,13 @@ export interface PruneFlags {
   readonly fieldManager: string;
 }
 
+/** Hands over the leftovers that the fleet deletes later by itself, and returns the others. A preview changes nothing. */
+export type RetireLeftovers = (
+  session: ObjectSession,
+  objects: { readonly leftovers: readonly PlainObject[]; readonly applied: readonly PlainObject[] },
+  isPreview: boolean,
+) => Promise<readonly PlainObject[]>;
+
 const listsAtOnce = 8;
 
 /**
@@ -23,7 +30,8 @@ const listsAtOnce = 8;
 export async function findObjectsToPrune(
   session: ObjectSession,
   applied: readonly PlainObject[],
-  { prune, selector, fieldManager, all }: PruneFlags,
+  { prune, selector, fieldManager, all, dryRun }: PruneFlags & { readonly dryRun: boolean },
+  retire: RetireLeftovers | undefined,
 ): Promise<readonly PlainObject[]> {
   if (!prune) return [];
   const namespaces = [...new Set(applied.flatMap(({ metadata }) => metadata.namespace ?? []))];
@@ -48,5 +56,6 @@ export async function findObjectsToPrune(
   if (hidden.size > 0)
     session.io.err(`Warning: kinds that you may not list are not pruned, such as ${[...hidden].sort()[0]}\n`);
   const leftovers = chooseLeftovers(listed, applied, fieldManager, session.io);
-  return withoutNeededValues(session.request, leftovers, session.io.err, applied);
+  const going = (await retire?.(session, { leftovers, applied }, dryRun)) ?? leftovers;
+  return withoutNeededValues(session.request, going, session.io.err, applied);
 }

@@ -1,7 +1,7 @@
 /** How `apply`, `diff` and `delete` turn the files of `-f` into objects. */
 import type { Command } from "commander";
 import { UsageError } from "#lib/errors.ts";
-import type { PruneFlags } from "./find-pruned.ts";
+import type { PruneFlags, RetireLeftovers } from "./find-pruned.ts";
 import { readManifests } from "./manifests.ts";
 import type { PlaceFlags } from "./object-options.ts";
 import type { ObjectSession } from "./object-session.ts";
@@ -30,6 +30,7 @@ export interface Batch {
   readonly objects: readonly PlainObject[];
   /** Finds the objects to prune after the apply. If it is set, the flags for pruning do not count. */
   readonly findLeftovers?: () => Promise<readonly PlainObject[]>;
+  readonly retire?: RetireLeftovers | undefined;
   /** Runs just before the objects are applied. With `isPreview`, it only prints what it would do. */
   readonly prepare?: (isPreview: boolean) => Promise<void>;
   /** Runs before each object, when those before it exist. */
@@ -41,6 +42,8 @@ export interface Batch {
 export interface InputFormat {
   /** Describes the accepted files, for help texts. */
   readonly files: string;
+  /** For `--prune`, also with manifests that were converted from these files. */
+  readonly retire?: RetireLeftovers;
   addOptions(command: Command): Command;
   batches(session: ObjectSession, flags: BatchFlags): Promise<readonly Batch[]>;
   toDelete(

@@ -75,8 +75,8 @@ function buildEndpoint(
   };
 }
 
-function slicePorts({ spec: { ports = [] } }: Service, pod: Pod): SliceContent["ports"] {
-  return endpointPorts(ports, pod).map((port) => {
+function slicePorts({ metadata, spec: { ports = [] } }: Service, pod: Pod): SliceContent["ports"] {
+  return endpointPorts(metadata.name, ports, pod).map((port) => {
     const appProtocol = appProtocolOf(ports, port.name);
     return { ...port, ...(appProtocol !== undefined && { appProtocol }) };
   });
@@ -89,7 +89,9 @@ function sliceLabels({ metadata, spec }: Service): Readonly<Record<string, strin
 function missingPorts({ spec: { ports = [] } }: Service, groups: readonly SliceContent[]): readonly string[] {
   if (groups.length === 0) return [];
   const found = new Set(groups.flatMap((group) => group.ports.map(({ name }) => name)));
-  return ports.flatMap(({ name = "", targetPort }) => (found.has(name) ? [] : `${targetPort}`));
+  return ports.flatMap(({ name = "", targetPort }) =>
+    typeof targetPort === "string" && !found.has(name) ? targetPort : [],
+  );
 }
 
 /** Returns a function that computes an EndpointSlice's `last-change-trigger-time`: when its oldest new change occurred. */

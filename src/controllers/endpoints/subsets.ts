@@ -49,8 +49,8 @@ export function buildSubsets(service: Service, pods: readonly Pod[]): readonly E
   });
 }
 
-function resolvePodPorts({ spec: { ports = [] } }: Service, pod: Pod): readonly Port[] {
-  return endpointPorts(ports, pod).map(({ name, port, protocol }) => {
+function resolvePodPorts({ metadata, spec: { ports = [] } }: Service, pod: Pod): readonly Port[] {
+  return endpointPorts(metadata.name, ports, pod).map(({ name, port, protocol }) => {
     const appProtocol = appProtocolOf(ports, name);
     return { ...(name !== "" && { name }), port, protocol, ...(appProtocol !== undefined && { appProtocol }) };
   });

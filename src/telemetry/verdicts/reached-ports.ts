@@ -36,7 +36,7 @@ function listServicePorts(pod: Pod, { metadata, spec }: Service): ReachedPort[] 
   if (spec.clusterIP === "None" || readAllPorts(metadata.annotations) !== undefined) return [];
   const isOutside = spec.type !== "ClusterIP" || (spec.externalIPs ?? []).length > 0;
   return (
-    endpointPorts(spec.ports ?? [], pod)
+    endpointPorts(metadata.name, spec.ports ?? [], pod)
       // Charts list a port for metrics even while those are switched off.
       .filter(({ name }) => !/metrics|prometheus/.test(name) && !metadata.name.endsWith("-metrics"))
       .map(({ port, protocol }) => ({
@@ -67,6 +67,6 @@ function listIngressPorts(pod: Pod, { metadata, spec }: Ingress, services: reado
       return [{ ...used, port: number, source: { kind: "Ingress", name: metadata.name } }];
     const named = ports.filter((each) => each.protocol === "TCP" && (name ? each.name === name : each.port === number));
     const source = { kind: "Service", name: service.metadata.name } as const;
-    return endpointPorts(named, pod).map(({ port }) => ({ ...used, port, source }));
+    return endpointPorts(source.name, named, pod).map(({ port }) => ({ ...used, port, source }));
   });
 }

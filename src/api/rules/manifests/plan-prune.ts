@@ -64,6 +64,11 @@ export function isSpared(object: PlainObject): boolean {
   return neverPruned.has(object.kind) || isMarkedToKeep(object) || isOwned;
 }
 
+/** Whether the object has left a Compose project's file, and the leader deletes it when no board needs it. */
+export function isRetired({ metadata }: Pick<PlainObject, "metadata">): boolean {
+  return metadata.ownerReferences?.some(({ kind, controller }) => controller && kind === "Project") === true;
+}
+
 export function isMarkedToKeep({ metadata }: PlainObject): boolean {
   return (
     metadata.annotations?.[pruneAnnotation]?.toLowerCase() === "false" ||

@@ -1,11 +1,16 @@
 /** Computes the traffic that a pod is allowed by all NetworkPolicies that select it. */
+
 import { formatPrefix, parseNetwork } from "#lib/ipv4.ts";
 import type { Protocol } from "../../kinds/container.ts";
+import { hostPortsOf } from "../../kinds/host-ports.ts";
 import { findNamedPort } from "../../kinds/named-port.ts";
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from "../../kinds/networking/network-policy.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import { matchesLabelSelector } from "../../selectors/label-selector.ts";
 import { peerGroupId } from "./policy-peers.ts";
+
+/** As the port of an ingress rule: all host ports of the receiving pod, of any protocol, except those at localhost. */
+export const hostPortsName = "bramble-host";
 
 /** Connections that one rule allows. */
 export interface AllowedTraffic {
@@ -107,6 +112,10 @@ function resolveNamedPorts(traffic: AllowedTraffic, pod: Pod): AllowedTraffic {
   if (traffic.ports?.some((port) => "name" in port) !== true) return traffic;
   const ports = traffic.ports.flatMap((port): readonly AllowedPort[] => {
     if (!("name" in port)) return [port];
+    if (port.name === hostPortsName)
+      return hostPortsOf(pod)
+        .filter(({ address }) => !address?.startsWith("127."))
+        .map(({ protocol, podPort }) => ({ protocol, first: podPort, last: podPort }));
     const number = findNamedPort(pod, port.name, port.protocol);
     return number === undefined ? [] : [{ protocol: port.protocol, first: number, last: number }];
   });

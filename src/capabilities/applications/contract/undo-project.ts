@@ -111,14 +111,14 @@ async function planWrites(session: RequestSession, reader: FileReader, undo: Und
       );
   }
   const selector = selectLeftovers(reader.key, undo);
-  const wanted = [project, ...manifests, ...reader.objects.filter(isListed)];
+  const wanted = [project, ...manifests.filter((each) => !isProjectObject(each)), ...reader.objects.filter(isListed)];
   const leftovers = await findLeftovers(
     reader.session,
     { namespace, selector, objects: wanted },
     applyManager,
     () => {},
   );
-  const removed = [...leftovers.remove, ...leftovers.retire];
+  const removed = [...leftovers.remove, ...leftovers.retire.map(({ object }) => object)];
   changes.push(...removed.map(({ kind, metadata }) => `${kind} ${metadata.name} is deleted`));
   if (files !== undefined) changes.push("The Compose file returns to its earlier version");
 
@@ -137,7 +137,7 @@ async function planWrites(session: RequestSession, reader: FileReader, undo: Und
     for (const { path, patch } of services) await restoreRevision(reader.session.request, path, patch);
     const written = await writeProject({ ...applied, services: services.map(({ entry }) => entry) });
     for (const object of leftovers.remove) await deleteObject(send, object);
-    await retireLeftovers(send, project, leftovers);
+    await retireLeftovers(send, leftovers);
     if (files === undefined) return;
     const secret = { ...files.secret, metadata: { name: nameKeptSecret(reader.key), namespace } };
     await keepProject(send, secret, files.isTrusted, written);

@@ -62,7 +62,7 @@ export function planServiceUndo({ entry, namespace, revision, live, manifest }: 
   };
   const before = live && findTemplate(live);
   // A manifest lacks the defaults that the live template has.
-  const details = before && exact ? listTemplateChanges(before, template, undefined) : [];
+  const details = before && exact ? listTemplateChanges(before, template, undefined, "compose") : [];
   const isChanged =
     exact === undefined ? live?.metadata.annotations?.[appliedAnnotation] !== digest : details.length > 0;
   const summary = isChanged ? [`${name} ${live === undefined ? "is created again" : "changes back"}`] : [];

@@ -24,6 +24,12 @@ export function composeFormat(actions: CliActions & ComposeActions): InputFormat
       }
       return batches;
     },
+    async retire({ request, io }, { leftovers, applied }, isPreview) {
+      const { divideLeftovers, retireLeftovers } = await import("../contract/apply/leftovers.ts");
+      const divided = await divideLeftovers(request, leftovers, applied, io.err);
+      if (!isPreview) await retireLeftovers(request, divided);
+      return divided.remove;
+    },
     async toDelete(session, flags) {
       const { manifests, projects } = await readInput(flags.filename, flags, actions);
       for (const project of projects) {

@@ -7,6 +7,7 @@ import { hashLabel } from "#api/rules/daemon-set/template-hash.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
 import { allPortsAnnotation } from "#api/services/all-ports.ts";
+import { podTargets } from "#api/services/pod-targets.ts";
 import { appNameLabel, projectLabel } from "./annotations.ts";
 import { readSiblingGroups, type SiblingGroup, siblingNames } from "./siblings.ts";
 import { readProjectLabel } from "./workload-data.ts";
@@ -112,7 +113,7 @@ function buildFormerAddress({ metadata }: PlainObject, own: readonly PlainObject
   };
 }
 
-/** Reads what `keepFormerNames` needs beside the workloads in `live`. Only a project with global services needs anything. */
+/** Reads what `keepFormerNames` and `withFormerPorts` need beside the workloads in `live`. Only a project with global services needs anything. */
 export async function listEarlierNames(send: SendRequest, key: string, live: readonly PlainObject[]) {
   const set = live.find((object) => object.kind === "DaemonSet" && readProjectLabel(object) === key);
   if (set === undefined) return [];
@@ -120,6 +121,14 @@ export async function listEarlierNames(send: SendRequest, key: string, live: rea
     listObjects(send, { resource, namespace: set.metadata.namespace }, { labelSelector: `${label}=${key}` }).catch(
       ignoreStatus(httpStatus.forbidden),
     );
-  const lists = await Promise.all([list("services", projectLabel), list("controllerrevisions", podProjectLabel)]);
+  const hasTargets = (object: PlainObject) =>
+    readProjectLabel(object) === key &&
+    object.kind === "DaemonSet" &&
+    podTargets.read(Object(object["spec"]).template).value;
+  const lists = await Promise.all([
+    list("services", projectLabel),
+    list("controllerrevisions", podProjectLabel),
+    live.some(hasTargets) ? list("pods", podProjectLabel) : [],
+  ]);
   return lists.flatMap((objects) => objects ?? []);
 }

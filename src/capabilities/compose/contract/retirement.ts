@@ -11,47 +11,63 @@ import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import { httpStatus, ignoreStatus, type SendRequest } from "#api/send-request.ts";
 import { deviceResourceName } from "#capabilities/devices/contract/device-names.ts";
 import { appNameLabel, keptFilesManager } from "./annotations.ts";
-import { type DataWorkload, parseWorkloads } from "./workload-data.ts";
+import { isProjectObject } from "./seal-project.ts";
+import { parseWorkloads, readProjectLabel } from "./workload-data.ts";
 
 /** A Device has no namespace, and so can have no such owner. */
 const partKinds = ["Service", "NetworkPolicy", "Secret", "ConfigMap", "Ingress"];
-
-export function isRetired({ metadata }: PlainObject): boolean {
-  return metadata.ownerReferences?.some(({ kind, controller }) => controller && kind === "Project") === true;
-}
 
 export function referToProject({ apiVersion, kind, metadata: { name = "", uid = "" } }: PlainObject): OwnerReference {
   return { apiVersion, kind, name, uid, controller: true };
 }
 
 /**
- * Chooses those of a project's `leftovers` that boards may still need. `wanted` are the objects that it has now. The
- * workloads come last, so that the next apply finishes a retirement that was interrupted.
+ * Finds those `leftovers` of a prune that boards may still need, each with the Project that must own it. A Device has none,
+ * and stays until a later prune. `wanted` are the objects that the manifests have now.
  */
-export function chooseRetiring(leftovers: readonly PlainObject[], wanted: readonly PlainObject[]): PlainObject[] {
+export async function findStayingObjects(
+  send: SendRequest,
+  leftovers: readonly PlainObject[],
+  wanted: readonly PlainObject[],
+): Promise<ReadonlyMap<PlainObject, PlainObject | undefined>> {
+  const staying = new Map<PlainObject, PlainObject | undefined>();
+  for (const project of wanted.filter(isProjectObject)) {
+    const { name, namespace } = project.metadata;
+    const isOwn = (object: PlainObject) =>
+      readProjectLabel(object) === name && (object.metadata.namespace ?? namespace) === namespace;
+    const own = leftovers.filter(isOwn);
+    for (const object of chooseRetiring(own, wanted.filter(isOwn))) staying.set(object, project);
+    for (const device of await listUsedDevices(send, namespace, own)) staying.set(device, undefined);
+  }
+  return staying;
+}
+
+/** The workloads come last, so that the next apply finishes a retirement that was interrupted. */
+function chooseRetiring(leftovers: readonly PlainObject[], wanted: readonly PlainObject[]): PlainObject[] {
   const staying = new Map(parseWorkloads(wanted).map(({ service, object }) => [service, object.kind]));
   // The boards of earlier revisions lack the global service that takes a replicated one's place.
   const workloads = parseWorkloads(leftovers).filter(
-    (each) =>
-      each.object.kind === "DaemonSet" ||
-      (each.object.kind === "Deployment" && staying.get(each.service) === "DaemonSet" && !occupiesBoard(each)),
+    ({ service, object: { kind } }) =>
+      kind === "DaemonSet" || (kind === "Deployment" && staying.get(service) === "DaemonSet"),
   );
-  const gone = new Set<string | undefined>(
-    workloads.map(({ service }) => service).filter((name) => !staying.has(name)),
-  );
+  const isNeeded = (part: PlainObject) =>
+    workloads.some(
+      ({ service, object }) =>
+        service === part.metadata.labels?.[appNameLabel] &&
+        (!staying.has(service) || (object.kind === "Deployment" && balancesOverBoards(part))),
+    );
   const taken = new Set(wanted.flatMap(listPublicNames));
   const parts = leftovers.filter(
     (object) =>
-      partKinds.includes(object.kind) &&
-      gone.has(object.metadata.labels?.[appNameLabel]) &&
-      !listPublicNames(object).some((name) => taken.has(name)),
+      partKinds.includes(object.kind) && isNeeded(object) && !listPublicNames(object).some((name) => taken.has(name)),
   );
   return [...parts, ...workloads.map(({ object }) => object)];
 }
 
-/** Whether its pod would keep the service that replaces it from starting on the same board. */
-function occupiesBoard({ object }: DataWorkload): boolean {
-  return /"(hostPort|hostNetwork|hostPath)":/.test(JSON.stringify(object["spec"])) || listDeviceUses(object).length > 0;
+/** Whether the object publishes the ports of a replicated service. Those of a global one lead to each board's own pod. */
+export function balancesOverBoards(object: object): boolean {
+  const { type, internalTrafficPolicy, externalTrafficPolicy } = Object(Object(object).spec);
+  return type === "LoadBalancer" && internalTrafficPolicy !== "Local" && externalTrafficPolicy !== "Local";
 }
 
 function listDeviceUses({ spec }: PlainObject): string[] {
@@ -82,8 +98,8 @@ export async function retireObject(send: SendRequest, object: PlainObject, proje
   );
 }
 
-/** Lists the Devices among the `leftovers` that the pod of a global service has. A later apply prunes them. */
-export async function listUsedDevices(
+/** Lists the Devices among the `leftovers` that the pod of a global service has. */
+async function listUsedDevices(
   send: SendRequest,
   namespace: string | undefined,
   leftovers: readonly PlainObject[],

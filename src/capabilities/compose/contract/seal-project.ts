@@ -16,6 +16,7 @@ import { contentVersion } from "#lib/content-version.ts";
 import { toOneLine } from "#lib/one-line.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { keepFormerNames } from "./former-names.ts";
+import { withFormerPorts } from "./former-ports.ts";
 import { fileAnnotation } from "./same-name.ts";
 import { readProjectLabel } from "./workload-data.ts";
 
@@ -83,7 +84,7 @@ export function sealProject<Entry extends { readonly object: PlainObject }>(
     if (object === project)
       return { ...withAnnotations(object, needsDefault ? { [policyAnnotation]: gradualPolicyName } : {}), spec };
     const digest = applied.find((entry) => isEntryOf(entry, object))?.digest;
-    return digest === undefined ? object : withDigest(object, digest);
+    return digest === undefined ? withFormerPorts(object, objects, live) : withDigest(object, digest);
   };
   return entries.map((entry) => ({ ...entry, object: seal(entry.object) }));
 }

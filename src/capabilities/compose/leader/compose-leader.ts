@@ -8,6 +8,7 @@ import { imageVolumesController } from "./image-volumes/reconcile.ts";
 import { lifecycleController, withLifecycle } from "./lifecycle.ts";
 import { type DataTakeover, perBoardClaimsController } from "./per-board-claims/reconcile.ts";
 import { restartsController } from "./restarts.ts";
+import { giveWayToGlobalServices } from "./retired/give-way.ts";
 import { retiredServicesController } from "./retired/reconcile.ts";
 import { startsAfterPlugin } from "./starts-after.ts";
 
@@ -18,6 +19,7 @@ export function composeLeader(
   const services = new ComposeServices(context);
   const startsAfter = startsAfterPlugin(context);
   const formerWriters = formerWritersPlugin(context, services);
+  const giveWay = giveWayToGlobalServices(context);
   const takeover = createTakeover?.(context, services);
   const complete = (pod: Pod) => withLifecycle(takeover?.completePod(pod) ?? pod, services);
   return {
@@ -27,6 +29,7 @@ export function composeLeader(
       lifecycleController(context, services),
       restartsController(context, services),
       retiredServicesController(context),
+      giveWay.controller,
     ],
     hooks: {
       podCreator: {
@@ -34,7 +37,7 @@ export function composeLeader(
       },
     },
     scheduling: {
-      ...formerWriters,
+      filterFor: (pod) => giveWay.filterFor(pod) ?? formerWriters.filterFor?.(pod),
       watches: [startsAfter, formerWriters].flatMap(({ watches = [] }) => watches),
       whyWaits: (pod) =>
         services.lacksBorrowedVolumes(pod)

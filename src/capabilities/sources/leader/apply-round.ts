@@ -5,13 +5,13 @@ import { findNeededValues } from "#api/requests/find-needed-values.ts";
 import { describeInstruction, findInstruction, listInstructions } from "#api/rules/manifests/foreign-instructions.ts";
 import type { PlainObject } from "#api/rules/manifests/manifest-object.ts";
 import type { PlacedObject } from "#api/rules/manifests/placed-object.ts";
-import { applyOrderOf, planPrune, sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
+import { applyOrderOf, isRetired, planPrune, sourceAnnotation } from "#api/rules/manifests/plan-prune.ts";
 import { unservedKindError } from "#api/rules/manifests/unserved-kind.ts";
 import type { SendRequest } from "#api/send-request.ts";
 import { pathSegment } from "#api/validation/names.ts";
 import { isFailedComposeJob } from "#capabilities/compose/contract/failed-services.ts";
 import { mayAwaitNetworkOwner, networkRequest } from "#capabilities/compose/contract/networks.ts";
-import { chooseRetiring, isRetired, listUsedDevices } from "#capabilities/compose/contract/retirement.ts";
+import { findStayingObjects } from "#capabilities/compose/contract/retirement.ts";
 import { isProjectObject } from "#capabilities/compose/contract/seal-project.ts";
 import { readProjectLabel } from "#capabilities/compose/contract/workload-data.ts";
 import { appliedAnnotation } from "#capabilities/rollouts/contract/projects/membership.ts";
@@ -319,9 +319,9 @@ async function pruneRemovedObjects(options: RoundOptions, earlier: readonly Appl
   }
   const left = source.spec.prune ? plan.remove : [];
   const staying = await findStayingObjects(
-    options,
+    options.readFleet,
     left.map(({ live }) => live),
-    progress,
+    progress.applied,
   );
   for (const [live, project] of staying)
     for (const { ref } of left.filter((each) => each.live === live))
@@ -351,23 +351,6 @@ async function pruneRemovedObjects(options: RoundOptions, earlier: readonly Appl
       });
     });
   return remaining;
-}
-
-/** Finds the leftovers that the boards of a Compose project may need, each with the Project that must own it, if any. */
-async function findStayingObjects(
-  { readFleet }: RoundOptions,
-  leftovers: readonly PlainObject[],
-  { applied }: Progress,
-) {
-  const staying = new Map<PlainObject, PlainObject | undefined>();
-  for (const project of applied.filter(isProjectObject)) {
-    const isOwn = (object: PlainObject) => readProjectLabel(object) === project.metadata.name;
-    const own = leftovers.filter(isOwn);
-    for (const object of chooseRetiring(own, applied.filter(isOwn))) staying.set(object, project);
-    for (const device of await listUsedDevices(readFleet, project.metadata.namespace, own))
-      staying.set(device, undefined);
-  }
-  return staying;
 }
 
 /** Describes a refusal of the object. Rethrows other errors, which are retried and are not the manifests' fault. */

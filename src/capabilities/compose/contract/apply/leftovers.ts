@@ -9,14 +9,14 @@ import type { SendRequest } from "#api/send-request.ts";
 import type { RequestSession } from "#api/typed-requests.ts";
 import { warn } from "#api/typed-requests.ts";
 import { projectKinds } from "../is-compose.ts";
-import { chooseRetiring, isRetired, listUsedDevices, retireObject } from "../retirement.ts";
+import { findStayingObjects, retireObject } from "../retirement.ts";
 import { ignoreForbidden, listKind } from "./live-objects.ts";
 
 export interface Leftovers {
   /** The objects to delete now, in this order. */
   readonly remove: readonly PlainObject[];
-  /** The objects to pass to `retireLeftovers`. */
-  readonly retire: readonly PlainObject[];
+  /** The objects for `retireLeftovers`, each with the manifest of its Project. */
+  readonly retire: readonly { readonly object: PlainObject; readonly project: PlainObject }[];
 }
 
 /**
@@ -29,21 +29,34 @@ export async function findLeftovers(
   fieldManager: string,
   explain: (line: string) => void,
 ): Promise<Leftovers> {
-  const listed = (await listProjectObjects(session, namespace, selector)).filter((live) => !isRetired(live));
+  const listed = await listProjectObjects(session, namespace, selector);
   const present = listed.filter((live) => wanted.some(({ kind, metadata }) => isNamed(live, kind, metadata.name)));
   const leftovers = chooseLeftovers(listed, present, fieldManager, session.io);
-  const retire = chooseRetiring(leftovers, wanted);
-  const staying = [...retire, ...(await listUsedDevices(session.request, namespace, leftovers))];
-  for (const object of staying) explain(`${formatPlainName(object)} stays while a board needs it\n`);
-  const going = leftovers.filter((object) => !staying.includes(object));
-  return { remove: await withoutNeededValues(session.request, going, explain), retire };
+  const { remove, retire } = await divideLeftovers(session.request, leftovers, wanted, explain);
+  return { remove: await withoutNeededValues(session.request, remove, explain), retire };
 }
 
-/** `project` is the manifest of the Project, which has been applied. */
-export async function retireLeftovers(send: SendRequest, project: PlainObject, { retire }: Leftovers): Promise<void> {
-  if (retire.length === 0) return;
-  const owner = await readObject(send, pathOfObject(project));
-  for (const object of retire) await retireObject(send, object, owner);
+/** Sets apart the leftovers that the boards of a project may need. `wanted` are the objects that the manifests have now. */
+export async function divideLeftovers(
+  send: SendRequest,
+  leftovers: readonly PlainObject[],
+  wanted: readonly PlainObject[],
+  explain: (line: string) => void,
+): Promise<Leftovers> {
+  const staying = await findStayingObjects(send, leftovers, wanted);
+  for (const object of staying.keys()) explain(`${formatPlainName(object)} stays while a board needs it\n`);
+  return {
+    remove: leftovers.filter((object) => !staying.has(object)),
+    retire: Array.from(staying).flatMap(([object, project]) => (project === undefined ? [] : { object, project })),
+  };
+}
+
+/** The Projects must have been applied. */
+export async function retireLeftovers(send: SendRequest, { retire }: Leftovers): Promise<void> {
+  for (const [project, own] of Map.groupBy(retire, (each) => each.project)) {
+    const owner = await readObject(send, pathOfObject(project));
+    for (const { object } of own) await retireObject(send, object, owner);
+  }
 }
 
 /** Skips the kinds that the user may not list, with a warning. */

@@ -120,7 +120,7 @@ export async function planProject(
       return [...leftovers.remove, ...(await fetchLiveObjects(session, listFormerProjects(project, objects, live)))];
     },
     async finish() {
-      await retireLeftovers(session.request, project, leftovers);
+      await retireLeftovers(session.request, leftovers);
       await startStoppedWorkloads(session, objects, workloads);
       await keepFiles(session, secret, options.isTrusted ?? true, project);
     },

@@ -10,7 +10,7 @@ import { convertContainer } from "./container.ts";
 import { Conversion, type ConvertedObject, type ConvertOptions, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import { type DraftPod, groupServicesIntoPods } from "./draft-pod.ts";
 import { addFixedAddresses } from "./fixed-addresses.ts";
-import { listMappedPorts, publishOnFleetNetwork, refuseOtherNetworks } from "./fleet-network.ts";
+import { listPortsOfName, publishOnFleetNetwork, refuseOtherNetworks } from "./fleet-network.ts";
 import { refuseDividedVolumes } from "./mounts.ts";
 import { addDnsNames, addSiblingNames } from "./network.ts";
 import { addNetworkPolicies } from "./network-policies.ts";
@@ -64,7 +64,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     if (!pod.isOnFleetNetwork) addDnsNames(pod, conversion);
     else refuseOtherNetworks(pod);
     const ports = readPorts(pod, conversion);
-    addSiblingNames(pod, pods, listMappedPorts(ports, pod), conversion);
+    addSiblingNames(pod, pods, listPortsOfName(ports, pod), conversion);
     pod.meetsAtLocalhost =
       hasHostNetwork && !pod.isGlobal && (pod.isOnHostNetwork || (ports.length > 0 && pod.replicas <= 1));
     pod.hasPublishedPorts = ports.length > 0;

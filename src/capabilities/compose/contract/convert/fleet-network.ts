@@ -3,7 +3,7 @@ import { guessScheme } from "#api/services/outside-urls.ts";
 import { networkAnnotation } from "../annotations.ts";
 import type { Conversion, Fields } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
-import { addService } from "./network.ts";
+import { addService, declareTargets, type ServedPort } from "./network.ts";
 import { type Port, publishPorts } from "./published-ports.ts";
 
 type ServicePort = Pick<Port, "target" | "published" | "protocol">;
@@ -38,6 +38,7 @@ export function publishOnFleetNetwork(ports: readonly Port[], pod: DraftPod, con
       externalTrafficPolicy: isPublished && pod.isGlobal ? "Local" : undefined,
       ports: served.map(buildServicePort),
     });
+  declareTargets(pod, pod.name, served.map(buildServicePort));
   const containerPorts = [
     ...served.map(({ target, protocol }): Fields => ({ containerPort: target, protocol })),
     ...publishPorts(others, false, pod, conversion),
@@ -50,10 +51,9 @@ function isPortOfService({ published, address, isHostMode }: Port): boolean {
   return published !== undefined && !address && !isHostMode;
 }
 
-/** Lists the ports at which the name of a service on the fleet's network leads to another port of its container. */
-export function listMappedPorts(ports: readonly Port[], pod: DraftPod): Fields[] {
-  if (!pod.isOnFleetNetwork) return [];
-  return ports.filter((port) => isPortOfService(port) && port.published !== port.target).map(buildServicePort);
+/** Lists the published ports of the name of a service on the fleet's network. */
+export function listPortsOfName(ports: readonly Port[], pod: DraftPod): ServedPort[] {
+  return pod.isOnFleetNetwork ? ports.filter(isPortOfService).map(buildServicePort) : [];
 }
 
 function readExposedPorts({ services }: DraftPod): ServicePort[] {
@@ -67,7 +67,7 @@ function readExposedPorts({ services }: DraftPod): ServicePort[] {
   return [...new Map(ports.map((port) => [`${port.target} ${port.protocol}`, port])).values()];
 }
 
-function buildServicePort({ target, published: port = target, protocol }: ServicePort): Fields {
+function buildServicePort({ target, published: port = target, protocol }: ServicePort): ServedPort & Fields {
   // Links to the application guess their scheme from the Service's port, but the container's port is the better hint.
   const scheme = guessScheme({ port: target, protocol });
   return {

@@ -1,4 +1,5 @@
 /** Converts a project's networks to NetworkPolicies. The leader adds the members from other projects. */
+import { hostPortsName } from "#api/rules/network-policy/pod-isolation.ts";
 import { proxyNamespaces } from "#api/rules/network-policy/proxy-peers.ts";
 import { appNameLabel } from "../annotations.ts";
 import { projectPolicySuffix } from "../networks.ts";
@@ -70,10 +71,9 @@ function buildRules(
   if (isOnLan(pod, conversion)) return { policyTypes: ["Ingress"], ingress: [{}] };
   // A port on the loopback address needs no rule, because a board always reaches its own pods.
   const open = ports.filter(({ address }) => !address?.startsWith("127."));
-  return {
-    policyTypes: ["Ingress"],
-    ingress: [fromPeers, ...(open.length > 0 ? [{ ports: toPortRanges(open) }] : [])],
-  };
+  // The boards of other revisions may publish other ports.
+  const admitted = [...toPortRanges(open), ...(pod.isGlobal ? [{ port: hostPortsName }] : [])];
+  return { policyTypes: ["Ingress"], ingress: [fromPeers, ...(admitted.length > 0 ? [{ ports: admitted }] : [])] };
 }
 
 /** Converts ports to those of a NetworkPolicy. Adjacent ones become one range. */

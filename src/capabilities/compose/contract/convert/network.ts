@@ -1,6 +1,7 @@
 /** Converts the names of Compose services to Services, whose addresses outlast the pods. */
 
 import { allPortsAnnotation } from "#api/services/all-ports.ts";
+import { podTargets } from "#api/services/pod-targets.ts";
 import { aliasesAnnotation, appNameLabel, networkOfAnnotation, networksAnnotation } from "../annotations.ts";
 import { listMemberNames, type NetworkRequest } from "../networks.ts";
 import { boardJobCaller, type SiblingGroup, siblingNames } from "../siblings.ts";
@@ -32,6 +33,22 @@ export function addService(
     { spec: { selector: { [appNameLabel]: pod.name }, ...spec } },
   );
   return name;
+}
+
+export interface ServedPort {
+  readonly name: string;
+  readonly port: number;
+  readonly targetPort: number;
+}
+
+/** Writes a Service's target ports into the template of a global service, so that each board has those of its revision. */
+export function declareTargets(pod: DraftPod, service: string, ports: readonly ServedPort[]): void {
+  if (!pod.isGlobal || ports.length === 0) return;
+  pod.addToJsonAnnotation(
+    podTargets.key,
+    service,
+    Object.fromEntries(ports.map(({ name, targetPort }) => [name, targetPort])),
+  );
 }
 
 /**
@@ -68,12 +85,12 @@ export function addDnsNames(pod: DraftPod, conversion: Conversion): void {
 
 /**
  * Gives a global service a lasting address that leads each board to its own pod, and the names at which its siblings find
- * that address. `mapped` are the ports of the service's name that lead to other ports of the container.
+ * that address. `published` are the ports of the service's name, which may lead to other ports of the container.
  */
 export function addSiblingNames(
   pod: DraftPod,
   pods: readonly DraftPod[],
-  mapped: readonly Fields[],
+  published: readonly ServedPort[],
   conversion: Conversion,
 ): void {
   const byNames = new Map<string, SiblingGroup>();
@@ -90,13 +107,15 @@ export function addSiblingNames(
       boardJobCaller,
       toDnsNames([...listOutsideNames(pod, conversion), `${pod.name}.${conversion.namespace}`]),
     );
-  addService(
+  const mapped = published.filter(({ port, targetPort }) => port !== targetPort);
+  const name = addService(
     pod,
     "-address",
     conversion,
     { publishNotReadyAddresses: true, internalTrafficPolicy: "Local", ports: omitIfEmpty(mapped) ?? [placeholderPort] },
     { [allPortsAnnotation]: "1/1", ...siblingNames.entry([...byNames.values()]) },
   );
+  declareTargets(pod, name, published);
 }
 
 /** Lists the names by which `caller` finds `target`: those on their common networks, or else in their namespace. */

@@ -1,12 +1,14 @@
 /** Converts Traefik's labels to Ingresses, which the boards' own proxy serves. */
+
 import { base64OfText } from "#api/meta/base64.ts";
+import { hashName } from "#lib/hash-name.ts";
 import { ownValue } from "#lib/own-value.ts";
 import { sameJson } from "#lib/same-json.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { isEngineSocket } from "./mounts.ts";
-import { addService } from "./network.ts";
+import { addService, declareTargets } from "./network.ts";
 import { splitLabel, TraefikLabels } from "./traefik-labels.ts";
 import { type Middlewares, mayRestrictAccess, readMiddlewares } from "./traefik-middlewares.ts";
 import { parseRouterRule, type Route } from "./traefik-rule.ts";
@@ -190,7 +192,7 @@ function warnOfMiddlewares({ name, rule, middlewares }: Router, { labels, conver
 }
 
 function addIngress(router: Router, all: readonly Router[], { pod, labels, conversion }: Site): void {
-  const { rule, routes, port, backend, middlewares, certificateResolver } = router;
+  const { rule, routes, backend, middlewares, certificateResolver } = router;
   const name = toKubernetesName(router.name.startsWith(pod.name) ? router.name : `${pod.name}-${router.name}`);
   const object = { origin: `the router ${router.name}`, at: rule.at, app: pod.name };
   const hosts = [...new Set(routes.flatMap(({ host }) => host ?? []))];
@@ -214,13 +216,23 @@ function addIngress(router: Router, all: readonly Router[], { pod, labels, conve
     // The proxy closes a site that has this annotation.
     "traefik.ingress.kubernetes.io/router.middlewares": middlewares.guards.join(",") || undefined,
   };
-  const service = { name: addService(pod, `-web-${port}`, conversion, { ports: [{ port }] }), port: { number: port } };
+  const service = addBackend(router, pod, conversion);
   // Without a Secret, the proxy uses another site's wildcard certificate or its own, as Traefik does.
   const tls = router.isSecure && hosts.length > 0 ? [{ hosts, secretName: issuer && `${name}-tls` }] : undefined;
   conversion.add(
     { apiVersion: "networking.k8s.io/v1", kind: "Ingress", name, annotations, ...object },
     { spec: { tls, rules: toIngressRules(routes, { service }, middlewares.strippedPrefix, wide) } },
   );
+}
+
+/** The Service of a global service's site is the same in all revisions, whose pods may have different ports. */
+function addBackend({ name: router, port }: Router, pod: DraftPod, conversion: Conversion): Fields {
+  if (!pod.isGlobal)
+    return { name: addService(pod, `-web-${port}`, conversion, { ports: [{ port }] }), port: { number: port } };
+  const ports = [{ name: "web", port: 80, targetPort: port }];
+  const name = addService(pod, `-web-${hashName(router)}`, conversion, { ports });
+  declareTargets(pod, name, ports);
+  return { name, port: { number: 80 } };
 }
 
 /** Traefik's prefix `/admin` also matches `/admin.php`. An Ingress's does not, so another router would serve that page. */

@@ -9,6 +9,7 @@ import { listGlobalServices, type ProjectRevision } from "#capabilities/rollouts
 import type { RolloutStatus } from "#capabilities/rollouts/contract/rollout-state.ts";
 import { availableInMs } from "#controllers/pod-availability.ts";
 import { appNameLabel, keptSecretType } from "../../contract/annotations.ts";
+import { balancesOverBoards } from "../../contract/retirement.ts";
 
 export interface ProjectFacts {
   readonly project: Project;
@@ -39,6 +40,9 @@ export function planOwnedObjects<T extends ApiObject>(facts: ProjectFacts, owned
     }
     const service = metadata.labels?.[appNameLabel];
     if (service === undefined) return "keep";
+    // The ports of a service that has become global go with its Deployment.
+    const replicas = owned.find((each) => each.kind === "Deployment" && each.metadata.name === service);
+    if (replicas !== undefined && balancesOverBoards(object)) return decide(replicas);
     const isWorkload = kind === "DaemonSet" || kind === "Deployment";
     const isListed = project.spec.services.some(
       (entry) => entry.name === service && (!isWorkload || entry.kind === kind),

@@ -27,11 +27,12 @@ import { sameJson } from "#lib/same-json.ts";
 import { appNameLabel, projectLabel } from "../../contract/annotations.ts";
 import { measureUntilSettled, planOwnedObjects } from "./plan.ts";
 
+/** In the order of their deletion. A Service may follow the fate of its Deployment. */
 const ownedResources: readonly AnyResource[] = [
-  daemonSetResource,
-  deploymentResource,
   ingressResource,
   serviceResource,
+  daemonSetResource,
+  deploymentResource,
   networkPolicyResource,
   secretResource,
   configMapResource,

@@ -78,7 +78,8 @@ export function listImagesAndPodChanges(before: ApiObject | undefined, after: Ap
   if (next === undefined || sameJson(old, next)) return [];
   const parsed = revisionTemplateSchema.safeParse(next).data;
   if (parsed === undefined) return before === undefined ? [] : ["template changed"];
-  const changes = listTemplateChanges(revisionTemplateSchema.safeParse(old).data, parsed, undefined);
+  const words = after.metadata.labels?.[composeProjectLabel] === undefined ? "manifest" : "compose";
+  const changes = listTemplateChanges(revisionTemplateSchema.safeParse(old).data, parsed, undefined, words);
   return changes.map((text) => text.replace(/(@sha256:[\da-f]{12})[\da-f]+/g, "$1"));
 }
 

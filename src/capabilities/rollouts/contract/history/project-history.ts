@@ -94,7 +94,7 @@ export async function addServiceChanges(
       const next = findIn(own, service);
       const isKnown = next !== undefined && (verb === "added" || (old !== undefined && old.uid !== next.uid));
       const values = old && next?.annotations[changedValuesAnnotation];
-      const details = isKnown ? listTemplateChanges(old?.template, next.template, values).join(", ") : "";
+      const details = isKnown ? listTemplateChanges(old?.template, next.template, values, "compose").join(", ") : "";
       return verb === "added" ? `${service} added${details && `: ${details}`}` : `${service}: ${details || "changed"}`;
     };
     const changes = [

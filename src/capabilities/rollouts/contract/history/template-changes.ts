@@ -4,6 +4,8 @@ import { isPlainObject } from "#api/meta/schema.ts";
 import { stoppedLabel } from "#api/rules/stopped-workload.ts";
 import { restartedAtKey } from "#api/rules/template-essence.ts";
 import type { RevisionTemplate } from "#api/rules/workload-revisions.ts";
+import { podTargets } from "#api/services/pod-targets.ts";
+import { ownValue } from "#lib/own-value.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { contentAnnotation } from "../annotations.ts";
 import { stampAnnotation } from "../values/stamped-copies.ts";
@@ -18,14 +20,38 @@ interface Difference {
 /** These annotations only follow a change of values or images, which is listed itself. */
 const hiddenKeys: readonly unknown[] = [stampAnnotation, contentAnnotation, "bramble.io/taken-updates"];
 
+/** The keys of a Compose file from which the fields of a container or pod come. Null hides a field that only follows others. */
+const composeKeys: Readonly<Record<string, string | null>> = {
+  args: "command",
+  command: "entrypoint",
+  envFrom: null,
+  workingDir: "working_dir",
+  readinessProbe: "healthcheck",
+  volumeMounts: "volumes",
+  volumes: "volumes",
+  ports: "ports",
+  stdin: "stdin_open",
+  imagePullPolicy: "pull_policy",
+  postStart: "post_start",
+  preStop: "pre_stop",
+  stopSignal: "stop_signal",
+  privileged: "privileged",
+  readOnlyRootFilesystem: "read_only",
+  hostNetwork: "network_mode",
+  hostAliases: "extra_hosts",
+  terminationGracePeriodSeconds: "stop_grace_period",
+  [podTargets.key]: "ports",
+};
+
 /**
  * Returns one short text for each change, images first. Without `before`, it lists the images. `changedValues` names
- * the keys of ConfigMaps and Secrets that have changed.
+ * the keys of ConfigMaps and Secrets that have changed. `words` are those of the file that the template comes from.
  */
 export function listTemplateChanges(
   before: RevisionTemplate | undefined,
   after: RevisionTemplate,
   changedValues: string | undefined,
+  words: "manifest" | "compose" = "manifest",
 ): readonly string[] {
   const { containers } = after.spec;
   if (before === undefined)
@@ -34,12 +60,26 @@ export function listTemplateChanges(
       ...(changedValues ? [`values ${changedValues}`] : []),
     ];
   const differences = findDifferences([], before, after);
-  const fields = differences.filter(({ path }) => !hiddenKeys.includes(path.at(-1)));
+  const shown = differences.filter(({ path }) => !hiddenKeys.includes(path.at(-1)));
+  const fields = words === "compose" ? shown.flatMap(toComposeKey) : shown;
   // The keys are unknown for a moment, until the leader has noted them on the revision.
   const values = changedValues ?? (differences.length > 0 && fields.length === 0 ? "changed" : undefined);
-  const texts = fields.map((each) => describeDifference(each, containers.length > 1));
+  const texts = [...new Set(fields.map((each) => describeDifference(each, containers.length > 1)))];
   if (values !== undefined) texts.unshift(`values ${values}`);
   return texts.toSorted((one, other) => Number(other.startsWith("image ")) - Number(one.startsWith("image ")));
+}
+
+function toComposeKey(difference: Difference): Difference | [] {
+  const { path } = difference;
+  const [top = "", list = "", container = "", ...field] = path;
+  const isOfContainer = list === "containers";
+  // Further down are the names of variables and volumes.
+  const names = isOfContainer ? field.slice(0, field[0] === "env" ? 1 : 2) : [top === "spec" ? list : container];
+  const key = names.map((name) => ownValue(composeKeys, name)).find((each) => each !== undefined);
+  if (key === undefined) return difference;
+  if (key === null) return [];
+  // A service's only container is not named, so its `volumes` and those of the pod become one text.
+  return { ...difference, path: isOfContainer ? [top, list, container, key] : [key] };
 }
 
 function findDifferences(path: readonly string[], before: unknown, after: unknown): readonly Difference[] {

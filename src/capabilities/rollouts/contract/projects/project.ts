@@ -89,6 +89,10 @@ const projectSchema = define(
 );
 export type Project = z.infer<typeof projectSchema>;
 
+export function emptyProjectStatus(): Project["status"] {
+  return statusSchema.parse({});
+}
+
 export const projectResource: Resource<Project> = defineResource<Project>({
   ...brambleGroup,
   kind: "Project",
@@ -112,6 +116,6 @@ export const projectResource: Resource<Project> = defineResource<Project>({
     { name: "Description", description: "Of the last apply.", cell: ({ spec }) => spec.description ?? "" },
   ],
   desired: ({ metadata, spec }) => [spec, metadata.annotations?.[pinnedBoards.key]],
-  initialStatus: () => statusSchema.parse({}),
+  initialStatus: emptyProjectStatus,
   restore: (next, { spec: { current } }) => ({ ...next, spec: { ...(current && { current }), ...next.spec } }),
 });

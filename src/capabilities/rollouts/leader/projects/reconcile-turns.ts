@@ -17,8 +17,8 @@ import type { SuccessorChecks } from "#controllers/successors.ts";
 import { sameJson } from "#lib/same-json.ts";
 import { findPinsInForce } from "../../contract/pins/pins-in-force.ts";
 import { listBoardCopies, readBrokenServices } from "../../contract/projects/board-copies.ts";
-import { projectResource } from "../../contract/projects/project.ts";
-import { projectAsSet } from "../../contract/projects/revisions.ts";
+import { emptyProjectStatus, projectResource } from "../../contract/projects/project.ts";
+import { listGlobalServices, projectAsSet } from "../../contract/projects/revisions.ts";
 import { daemonSetRules, planAnnotations } from "../daemon-set/fetch-first.ts";
 import { reportLeftBehind } from "../daemon-set/left-behind-condition.ts";
 import type { BusyPods } from "../not-now.ts";
@@ -61,6 +61,11 @@ export function projectTurnsController(
     if (group === undefined) turns.forget(key);
     const set = group && projectAsSet(group.project);
     if (group === undefined || set === undefined || group.pods.some(isUnlabelled)) return done;
+    // As during `compose down`. No board is at fault for its lack of pods.
+    if (group.members.size === 0 && listGlobalServices(set.spec.template).length > 0) {
+      turns.forget(key);
+      return projectStatus.write(group.project, emptyProjectStatus(), undefined, signal);
+    }
     const current = templateHash(set);
     const limits = rollouts.limitsFor(set, () => current);
     if (limits === undefined || limits === "pending" || group.findRevision(current) === undefined) return done;

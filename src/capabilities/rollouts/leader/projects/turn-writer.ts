@@ -1,5 +1,6 @@
 /** Carries out one plan for a Project: checks the successors of a turn, and marks, deletes and creates the pods. */
 
+import { deploymentResource } from "#api/kinds/apps/deployment.ts";
 import { nodeResource } from "#api/kinds/node.ts";
 import { type Pod, podResource } from "#api/kinds/pod.ts";
 import { isPodActive, isPodFinished } from "#api/kinds/pod-state.ts";
@@ -8,6 +9,7 @@ import { boardOfPod } from "#api/rules/daemon-set/board-of-pod.ts";
 import { versionOfPod, workedWithAnnotation } from "#api/rules/daemon-set/template-hash.ts";
 import type { SuccessorWait } from "#api/rules/successor-wait.ts";
 import type { ControllerContext } from "#client/controller-context.ts";
+import { objectKey } from "#client/object-cache.ts";
 import type { BoardTurns } from "#controllers/daemon-set/board-turns.ts";
 import type { BoardView } from "#controllers/daemon-set/board-view.ts";
 import type { DaemonSetPlan } from "#controllers/daemon-set/plan.ts";
@@ -16,6 +18,7 @@ import type { Replacement } from "#controllers/replacement.ts";
 import type { SuccessorChecks, SuccessorWaits } from "#controllers/successors.ts";
 import { inParallel } from "#lib/in-parallel.ts";
 import { partsOf, serviceOfPod } from "../../contract/projects/board-copies.ts";
+import { findServiceToGiveWayTo } from "../../contract/projects/gives-way.ts";
 import { turnOrder } from "../../contract/projects/membership.ts";
 import { type Trial, trialAnnotation } from "../../contract/trial.ts";
 import { valuesRecord } from "../../contract/values/stamped-copies.ts";
@@ -56,6 +59,7 @@ export class TurnWriter {
   /** Checks every pod that the turns of these copies would start. One refusal holds the whole copy. */
   async check(successors: SuccessorChecks, replacements: readonly Replacement[]): Promise<SuccessorWaits> {
     const { group } = this.#facts;
+    const deployments = this.#context.informers.for(deploymentResource).cache;
     const all = replacements.flatMap(({ old: copy, version }) => {
       const board = { name: copy.spec.nodeName ?? "" };
       const node = this.#context.informers.for(nodeResource).cache.get(board.name);
@@ -70,7 +74,12 @@ export class TurnWriter {
         past: undefined,
       };
       const pods = starts.map((service) => this.#buildPod(marks, service, service.name));
-      const beside = (others: readonly Pod[]) => [...others.filter((pod) => !ends.includes(pod)), ...pods];
+      const givesWay = (pod: Pod) =>
+        starts.some(({ set }) => objectKey(set) === findServiceToGiveWayTo(pod, deployments));
+      const beside = (others: readonly Pod[]) => [
+        ...others.filter((pod) => !ends.includes(pod) && !givesWay(pod)),
+        ...pods,
+      ];
       return starts.flatMap((service, index) => {
         const next = pods[index];
         if (next === undefined) return [];

@@ -1,6 +1,7 @@
 /** Compares the values that a template reads: only the keys that it names, and without the boards' own values. */
 
 import { hash } from "node:crypto";
+import { nameVariable } from "#api/rules/secret-scripts.ts";
 import { sameJson } from "#lib/same-json.ts";
 import type { Family } from "../../../contract/values/family.ts";
 import { dataEntries, resolveValues } from "../../../contract/values/resolve.ts";
@@ -88,7 +89,7 @@ export function describeChangedKeys(uses: readonly Use[], before: FindFamily, af
     if (old === undefined || next === undefined || hasSameValues([use], before, after)) continue;
     const listLines = (family: Family) => new Set(listValueLines(use, [family.base, ...listGroupVariants(family)]));
     const keys = Array.from(listLines(old).symmetricDifference(listLines(next)), (line) =>
-      line.slice(0, line.indexOf(" ")),
+      nameVariable(line.slice(0, line.indexOf(" "))),
     );
     const name = formatValuesRef(use);
     changed.set(name, new Set([...(changed.get(name) ?? []), ...keys]));
