@@ -74,6 +74,8 @@ interface BoardRecord {
   /** Pods whose end the rollout has not chosen, or that the board heard of too late. */
   readonly excused: Set<string>;
   readonly deletedByHand: Set<string>;
+  /** Its pods that had not been Ready for `minReadySeconds` when it went away, until they serve again. */
+  readonly untested: Set<string>;
   /** The bad releases that it has run since it first worked. */
   readonly tried: Set<Release>;
   /** The releases during whose turn it has stayed away for `standInMs`. */
@@ -101,8 +103,8 @@ export class Observer {
   /** By uid, the present one last. An unchanged pod of a project belongs to one version after another. */
   readonly #podVersions = new Map<string, readonly string[]>();
   readonly #proved = new Set<string>();
-  /** The pods that the API has shown as Ready. */
-  readonly #ready = new Set<string>();
+  /** When the API first showed each pod as Ready. */
+  readonly #readyMs = new Map<string, number>();
   /** The own value with which each pod has last started. */
   readonly #started = new Map<string, number>();
   /** The pods that are Ready at first, and then harm their board. */
@@ -148,6 +150,7 @@ export class Observer {
       awaySinceMs: undefined,
       excused: new Set(),
       deletedByHand: new Set(),
+      untested: new Set(),
       tried: new Set(),
       vanishedWith: new Set(),
       isPinned: false,
@@ -166,6 +169,7 @@ export class Observer {
       linkChanged: (hasLink) => {
         this.#excuseIfLongAway(board);
         this.#noteIfVanished(board);
+        if (!hasLink && board.awaySinceMs === undefined) this.#noteUntested(board);
         board.awaySinceMs = hasLink ? undefined : (board.awaySinceMs ?? this.#nowMs());
       },
     };
@@ -226,7 +230,8 @@ export class Observer {
     const before = board.pods.get(uid);
     if (before === undefined || before.metadata.deletionTimestamp !== pod.metadata.deletionTimestamp)
       board.lastTurn = this.#changes;
-    if (pod.status.conditions?.some(({ type, status }) => type === "Ready" && status === "True")) this.#ready.add(uid);
+    if (pod.status.conditions?.some(({ type, status }) => type === "Ready" && status === "True"))
+      this.#readyMs.getOrInsert(uid, this.#nowMs());
     if (isGone) board.pods.delete(uid);
     else board.pods.set(uid, pod);
   }
@@ -269,6 +274,7 @@ export class Observer {
     if (!board.working.has(podUid)) this.lastChangeMs = this.#nowMs();
     if (!this.#podVersions.has(podUid)) this.#sightings.sometimes("a board goes back by itself");
     board.working.set(podUid, service.role);
+    board.untested.delete(podUid);
     board.outage?.lost.delete(service.role);
     if (board.outage?.lost.size === 0) board.outage = undefined;
   }
@@ -276,6 +282,8 @@ export class Observer {
   #runGivenUp(board: BoardRecord, run: Run, wasBusy: boolean): void {
     const { podUid, service } = run;
     if (!board.working.delete(podUid)) return;
+    const isUntested = board.untested.size > 0;
+    board.untested.delete(podUid);
     this.lastChangeMs = this.#nowMs();
     this.#tell(`  ${board.plan.name} stops ${describeRun(run)}`);
     const versions = this.#podVersions.get(podUid) ?? [];
@@ -284,7 +292,7 @@ export class Observer {
     const isProved = versions.some((each) => this.#proved.has(each));
     board.copy?.givenUp(run, { isFree: isByHand || version === undefined, isProved });
     // A board's first pod serves for a few seconds before its probe tells the fleet so.
-    board.wasReady ||= this.#ready.has(podUid);
+    board.wasReady ||= this.#readyMs.has(podUid);
     if (!board.wasReady) return;
     // A board without a link acts alone, and the API has never seen the pod that it runs meanwhile.
     const isOwnDeed = board.awaySinceMs !== undefined || version === undefined;
@@ -299,7 +307,7 @@ export class Observer {
     const isMissed =
       this.#isSteady(service.role, board) && !board.working.values().some((role) => role === service.role);
     if (isMissed) {
-      const isFree = isExcused || isBlindChoice || isForValue;
+      const isFree = isExcused || isBlindChoice || isForValue || isUntested;
       board.outage ??= { lost: new Set(), hasSuccessor: false, change: this.#changes, isExcused: isFree, isByHand };
       board.outage.lost.add(service.role);
     }
@@ -333,6 +341,11 @@ export class Observer {
       .values()
       .some(({ status }) => status.containerStatuses?.some(({ restartCount, ready }) => restartCount >= 3 && !ready));
     if (board.outage !== undefined && !isKnownToCrash) board.outage.isExcused = true;
+  }
+
+  #noteUntested({ working, untested }: BoardRecord): void {
+    const sinceMs = this.#nowMs() - this.#story.settings.minReadySeconds * 1_000;
+    for (const uid of working.keys()) if ((this.#readyMs.get(uid) ?? sinceMs) > sinceMs) untested.add(uid);
   }
 
   #noteIfVanished({ awaySinceMs, lastTurn, vanishedWith }: BoardRecord): void {
