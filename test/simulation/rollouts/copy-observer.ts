@@ -14,6 +14,8 @@ export interface PodFacts {
 }
 
 export class CopyObserver {
+  /** How often the board has stopped a till with its own value while it had no link. */
+  valueDoubts = 0;
   readonly #board: BoardPlan;
   readonly #wishes: Wishes;
   readonly #fail: (harm: Violation["harm"], message: string) => void;
@@ -21,6 +23,8 @@ export class CopyObserver {
   readonly #doubtful = new Map<string, Run>();
   /** The board's own values that the till has had, in their order. */
   readonly #ownValues: number[] = [0];
+  /** Whether the board has stopped its till without a link, perhaps to try whether its own value is the cause. */
+  #doubtsValue = false;
 
   constructor(board: BoardPlan, wishes: Wishes, fail: (harm: Violation["harm"], message: string) => void) {
     this.#board = board;
@@ -53,15 +57,20 @@ export class CopyObserver {
     this.#doubtful.delete(service.name);
     if (last !== undefined && describeRun(last) === describeRun(run))
       this.#fail("needless restart", `${this.#board.name} restarts ${describeRun(run)}, which has not changed`);
-    if (service.role !== "till" || isInTrouble || values.own === this.#ownValues.at(-1)) return;
+    if (service.role !== "till" || isInTrouble || this.#doubtsValue || values.own === this.#ownValues.at(-1)) return;
     if (this.#ownValues.includes(values.own))
       this.#fail("value dropped", `${this.#board.name} starts ${describeRun(run)}, and so loses its own value`);
     this.#ownValues.push(values.own);
   }
 
   /** An unchanged service never restarts. If an earlier revision has another version of it, only the next pod tells. */
-  givenUp(run: Run, { isFree, isProved }: PodFacts): void {
+  givenUp(run: Run, { isFree, isProved }: PodFacts, wasAway: boolean): void {
     const { service, values } = run;
+    if (service.role === "till") this.#doubtsValue = wasAway && values.own !== 0;
+    if (service.role === "till" && this.#doubtsValue) {
+      this.valueDoubts += 1;
+      return;
+    }
     const board = this.#board;
     const later = this.#wishes.applied.filter(({ number }) => number > service.since);
     const isChanged = later.some(
@@ -73,7 +82,7 @@ export class CopyObserver {
     if (isFree || isChanged || wanted.group !== values.group || wanted.own !== values.own) return;
     if (service.since + values.mode + values.group === 0)
       this.#fail("needless restart", `${board.name} stops ${describeRun(run)}, which no revision has changed`);
-    else if (isProved) this.#doubtful.set(service.name, run);
+    else if (isProved && !wasAway) this.#doubtful.set(service.name, run);
   }
 
   /** Whether the run has an outdated value of its board, which may end it at any time. */

@@ -12,6 +12,8 @@ export interface BoardAtEnd {
   readonly hasWorked: boolean;
   readonly isDownByHand: boolean;
   readonly hasHadTurn: boolean;
+  /** Whether its link has twice returned just after it had gone back to its earlier own value. */
+  readonly mayBlameValue: boolean;
   readonly serving: readonly Release[];
   /** The kinds of values of which a serving pod lacks the newest. */
   readonly outdated: readonly ("own" | "group")[];
@@ -56,14 +58,17 @@ export function judgeBoards(end: End): Violation | undefined {
     if (down.length > 0) return { harm: "down", message: `the application stays down on ${listNames(down)}` };
   }
   const hasEnded = rollout?.phase === "Complete" || rollout?.phase === "Undone";
+  // A version that has passed, and then fails on a board that was away, reaches no further board.
+  const isHeldByFailure = !isGood && present.some(({ hasWorked, serving }) => hasWorked && serving.length === 0);
   const getsGroupValue = (board: BoardAtEnd) =>
     hasEnded &&
+    !isHeldByFailure &&
     !end.isInterrupted &&
     (isGood || goesBack(settings)) &&
     end.applied.every((each) => canTake(board, { ...each, flaw: undefined }));
   const lacking = present
     .filter(({ isBusy, serving }) => !isBusy && serving.length > 0)
-    .filter((board) => board.outdated.some((kind) => kind === "own" || getsGroupValue(board)));
+    .filter((board) => board.outdated.some((kind) => (kind === "own" ? !board.mayBlameValue : getsGroupValue(board))));
   if (lacking.length > 0) return { harm: "value dropped", message: `a value does not reach ${listNames(lacking)}` };
   const namesCause = boards.some(
     ({ plan, isBusy, isGone }) => (isBusy || isGone) && rollout?.message?.includes(plan.name),
@@ -78,10 +83,10 @@ export function judgeBoards(end: End): Violation | undefined {
 
 /** After an undo, the release that has passed is the one to which the boards have returned. */
 function listPassed({ release, boards, rollout }: End): readonly Release[] {
-  if (rollout?.phase !== "Complete" && rollout?.phase !== "Undone") return [];
+  if (rollout === undefined || rollout.version !== rollout.good) return [];
   const returned = boards.filter(({ isGone, pin }) => !isGone && pin === undefined);
-  const earlier = returned.flatMap(({ serving }) => serving).filter((other) => other !== release);
-  return rollout.phase === "Complete" ? [release, ...earlier] : earlier;
+  const served = returned.flatMap(({ serving }) => serving);
+  return rollout.phase === "Complete" ? [release, ...served] : served;
 }
 
 /** Whether `bramble rollout status` has anything to tell. */

@@ -18,6 +18,7 @@ import {
   lateMs,
   type Release,
   type Role,
+  type Service,
   type Story,
   servicesOn,
 } from "./story.ts";
@@ -71,6 +72,8 @@ interface BoardRecord {
   readonly pods: Map<string, Pod>;
   outage: Outage | undefined;
   awaySinceMs: number | undefined;
+  /** When its link last came or went. */
+  linkChangeMs: number;
   /** Pods whose end the rollout has not chosen, or that the board heard of too late. */
   readonly excused: Set<string>;
   readonly deletedByHand: Set<string>;
@@ -139,6 +142,10 @@ export class Observer {
     return this.#boards.get(board)?.lastTurn === this.#changes;
   }
 
+  countValueDoubts(board: string): number {
+    return this.#boards.get(board)?.copy?.valueDoubts ?? 0;
+  }
+
   /** Forgets the past of a board with that name. */
   boardAdded(plan: BoardPlan): BoardEvents {
     const board: BoardRecord = {
@@ -148,6 +155,7 @@ export class Observer {
       pods: this.#boards.get(plan.name)?.pods ?? new Map(),
       outage: undefined,
       awaySinceMs: undefined,
+      linkChangeMs: 0,
       excused: new Set(),
       deletedByHand: new Set(),
       untested: new Set(),
@@ -160,7 +168,11 @@ export class Observer {
     this.#boards.set(plan.name, board);
     return {
       started: (run, others) => {
-        this.#runStarted(board, run);
+        this.#runStarted(
+          board,
+          run,
+          others.some(({ flaw }) => flaw === "breaks-till"),
+        );
         board.copy?.started(run, others);
       },
       serves: (run) => this.#runServes(board, run),
@@ -170,6 +182,7 @@ export class Observer {
         this.#excuseIfLongAway(board);
         this.#noteIfVanished(board);
         if (!hasLink && board.awaySinceMs === undefined) this.#noteUntested(board);
+        if (hasLink !== (board.awaySinceMs === undefined)) board.linkChangeMs = this.#nowMs();
         board.awaySinceMs = hasLink ? undefined : (board.awaySinceMs ?? this.#nowMs());
       },
     };
@@ -255,7 +268,7 @@ export class Observer {
       this.#fail("undone", `the good release ${suspects.at(-1)?.release.number} is given up: ${status.message}`);
   }
 
-  #runStarted(board: BoardRecord, run: Run): void {
+  #runStarted(board: BoardRecord, run: Run, isBesideFlaw: boolean): void {
     const { release, flaw, podUid, service } = run;
     if (board.outage !== undefined) board.outage.hasSuccessor = true;
     // A board's own value restarts the container within its pod.
@@ -264,7 +277,7 @@ export class Observer {
     if (flaw === "kills-board" || flaw === "cuts-link") this.#deceiving.add(podUid);
     this.lastChangeMs = this.#nowMs();
     this.#tell(`  ${board.plan.name} starts ${describeRun(run)}${flaw === undefined ? "" : ` (${flaw})`}`);
-    board.copy?.began(run, flaw !== undefined || board.awaySinceMs !== undefined);
+    board.copy?.began(run, flaw !== undefined || isBesideFlaw || board.awaySinceMs !== undefined);
     if (flaw === undefined || defectOf(service, board.plan) || !this.hasWorked(board.plan.name)) return;
     board.tried.add(release);
     this.#checkStage(release);
@@ -290,14 +303,15 @@ export class Observer {
     const version = versions.at(-1);
     const isByHand = board.deletedByHand.has(podUid);
     const isProved = versions.some((each) => this.#proved.has(each));
-    board.copy?.givenUp(run, { isFree: isByHand || version === undefined, isProved });
+    const wasAway = board.awaySinceMs !== undefined || this.#nowMs() - board.linkChangeMs < noticeMs;
+    board.copy?.givenUp(run, { isFree: isByHand || version === undefined, isProved }, wasAway);
     // A board's first pod serves for a few seconds before its probe tells the fleet so.
     board.wasReady ||= this.#readyMs.has(podUid);
     if (!board.wasReady) return;
     // A board without a link acts alone, and the API has never seen the pod that it runs meanwhile.
     const isOwnDeed = board.awaySinceMs !== undefined || version === undefined;
     const isExcused = isOwnDeed || board.excused.has(podUid);
-    const isForValue = board.copy?.awaitsOwnValue(run) === true;
+    const isForValue = board.copy?.awaitsOwnValue(run) === true || (wasAway && run.values.own !== 0);
     // If a surge is overtaken, one of two untested pods is kept. Nothing tells the fleet that the older one is the bad one.
     const keepsDeceiver = board.pods
       .values()
@@ -322,9 +336,10 @@ export class Observer {
     if (isUpdate) this.#checkHours(board.plan);
   }
 
-  /** Whether the board has the service in every release. Any other may end with no successor. */
+  /** Whether the board has a working service of this role in every release. Any other may end with no successor. */
   #isSteady(role: Role, { plan }: BoardRecord): boolean {
-    return this.#story.releases.every((release) => servicesOn(release, plan).some((each) => each.role === role));
+    const works = (each: Service) => each.role === role && defectOf(each, plan) === undefined;
+    return this.#story.releases.every((release) => servicesOn(release, plan).some(works));
   }
 
   /** A board that loses its link in the middle of a turn starts the old services again, or the new ones. */

@@ -300,6 +300,7 @@ class Performance {
       hasWorked: this.#observer.hasWorked(name),
       isDownByHand: this.#observer.isDownByHand(name),
       hasHadTurn: this.#observer.hasHadTurn(name),
+      mayBlameValue: this.#observer.countValueDoubts(name) > 1,
       serving: wishes.listServed(engine.listServing(), plan),
       outdated: (["own", "group"] as const).filter((kind) =>
         engine.listServing().some(({ service, values }) => values[kind] !== wishes.valuesOf(service, plan)[kind]),

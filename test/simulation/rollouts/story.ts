@@ -126,7 +126,7 @@ export function defectOf({ name }: Service, { defect, brokenService = name }: Bo
 
 /** One broken service of a project does not keep its board from running the others. */
 export function canRun(release: Release, board: BoardPlan): boolean {
-  const isBroken = board.defect !== undefined && board.brokenService === undefined;
+  const isBroken = board.defect !== undefined && servicesOn(release, board).every((each) => defectOf(each, board));
   return !isBroken && flawOn(release, board) === undefined && !release.needs.some((need) => need === board.lacks);
 }
 

@@ -197,10 +197,10 @@ it("a Deployment's deadline rests while its pod is busy", async () => {
 });
 
 describe("with stages", () => {
-  async function startStaged(): Promise<void> {
+  async function startStaged(deadlineSeconds = 5): Promise<void> {
     await start("DaemonSet");
     await fleet.setPolicy({
-      deadlineSeconds: 5,
+      deadlineSeconds,
       stages: [
         { name: "first", count: 1, waitSeconds: 1 },
         { name: "rest", waitSeconds: 1 },
@@ -222,12 +222,23 @@ describe("with stages", () => {
     expect(await listBoards("v2")).toHaveLength(4);
   });
 
+  it("a version that only one board has run, because the others are busy, is no target for an undo", async () => {
+    await startStaged(30);
+    const { good } = (await fleet.status()) ?? {};
+    busy = new Set(["b1", "b2", "b3"]);
+    await update("v2");
+    expect(await listBoards("v2")).toEqual(["b4"]);
+    await fleet.setImage("v3");
+    expect(await fleet.status()).toMatchObject({ attempt: 3, good });
+  });
+
   it("no deadline runs while all are busy, and a bad version is undone without a question", async () => {
     await startStaged();
     busy = new Set(fleet.small.boards.keys());
     await fleet.setImage("unready");
     await settle(150);
-    const { phase, needsAttention = false } = (await fleet.status()) ?? {};
+    const { phase, message, needsAttention = false } = (await fleet.status()) ?? {};
+    expect(message).toBe('the stage first waits for boards that say "not now": b1, b2, b3, b4');
     expect([phase, needsAttention, await listBoards("unready")]).toEqual(["Progressing", false, []]);
     const freed = new Set(busy);
     busy.clear();

@@ -42,7 +42,8 @@ function findWorstStatus(pods: readonly Pod[], speaker: Pod, { broken, isLeaving
   const counted = working.length > 0 ? working : services;
   const reported = counted.flatMap((name) => byService.get(name) ?? []);
   const changed = reported.filter((pod) => copyMark.read(pod).value?.joined === undefined);
-  const boots = Math.max(0, ...changed.map(boardRestartsOf));
+  // All pods have joined if this version has overtaken one that was the same on their board.
+  const boots = Math.max(0, ...(changed.length > 0 ? changed : reported).map(boardRestartsOf));
   const statuses = counted.map((name) => {
     const pod = byService.get(name);
     const isThere = pod !== undefined && !isPodFinished(pod) && !isUnreported(pod);

@@ -36,8 +36,8 @@ interface Seen extends Times {
   readonly run: string | undefined;
   /** Like `run`, but also set while the board is away, if the containers were ready. */
   readonly containersRun: string | undefined;
-  /** The pod's uid, and the restarts of its board that do not count for `bootsInRow`. */
-  readonly calm: { readonly uid: string | undefined; readonly boots: number };
+  /** The restarts of the board that do not count for `bootsInRow`. `run` identifies the pod, and the trial of an own value. */
+  readonly calm: { readonly run: string; readonly boots: number };
   readonly isLate: boolean;
   readonly isAway: boolean;
 }
@@ -77,11 +77,9 @@ export class MemberTimes {
         if (seen.steadyMs > 0) seen.unconfirmedMs = newLeaderMs;
       }
       const totalSteadyMs = Math.max(seen.steadyMs, continueSteadyMs(before, containersRun, passedMs));
-      const now = { uid: pod?.metadata.uid, boots: pod === undefined ? 0 : boardRestartsOf(pod) };
-      const calm =
-        before === undefined || before.calm.uid !== now.uid || totalSteadyMs >= calmMs || triesOwnValue(member)
-          ? now
-          : before.calm;
+      // The restarts for a board's own value are counted like boots.
+      const now = { run: `${pod?.metadata.uid} ${triesOwnValue(member)}`, boots: pod ? boardRestartsOf(pod) : 0 };
+      const calm = before?.calm.run !== now.run || totalSteadyMs >= calmMs ? now : before.calm;
       return [member.name, { ...seen, containersRun, totalSteadyMs, calm, bootsInRow: now.boots - calm.boots }];
     });
     this.#version = version;

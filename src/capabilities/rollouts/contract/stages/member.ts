@@ -32,6 +32,8 @@ export interface Member {
   readonly isImpaired?: boolean;
   /** Whether the board cannot take its turn, and keeps its old pod. */
   readonly passesTurn?: boolean;
+  /** Whether that is because its application says "not now". */
+  readonly isBusy?: boolean;
   /** Whether it lacks something that another board has, such as a device or a value. */
   readonly isUnfit?: boolean;
   /** Whether the stage waits for a board that passes its turn on all the same, because no other has taken the version. */
@@ -66,12 +68,12 @@ export function findMemberFailure({ pod, wasBroken = false }: Member): Cause | u
 }
 
 /** Returns why the member is not Ready, if that counts towards the deadline. Downloads and waits do not count. */
-export function findNotReadyCause(
-  { pod, old, isAway, isMissing, refusal, passesTurn, holdsStage }: Member,
-  version: string,
-): Cause | undefined {
+export function findNotReadyCause(member: Member, version: string): Cause | undefined {
+  const { pod, old, isAway, isMissing, refusal, passesTurn, holdsStage } = member;
   if (isAway || (passesTurn && !holdsStage)) return undefined;
-  if (pod !== undefined) return isPodReady(pod) || triesOwnValue({ pod }) ? undefined : explainUnreadyPod(pod);
+  // Without its image, a pod can try no value.
+  if (triesOwnValue(member) && findUnfetchedImages(member, version) === undefined) return undefined;
+  if (pod !== undefined) return isPodReady(pod) ? undefined : explainUnreadyPod(pod);
   const answer = old && readNextVersionReadiness(old, version);
   if (answer?.reason === "FetchFailed") return { words: answer.message };
   if (old !== undefined && refusal !== undefined) return { words: refusal };

@@ -2,7 +2,7 @@
 
 import type { Pod } from "#api/kinds/pod.ts";
 import { isPodActive, isPodReady } from "#api/kinds/pod-state.ts";
-import { probationMs, steadyInMs } from "#controllers/daemon-set/board-pasts.ts";
+import { type Pasts, probationMs, steadyInMs } from "#controllers/daemon-set/board-pasts.ts";
 import type { DaemonSetPlan } from "#controllers/daemon-set/plan.ts";
 import { shortestWaitMs } from "#controllers/earliest.ts";
 import { type BrokenServices, partsOf, serviceOfPod } from "../../contract/projects/board-copies.ts";
@@ -14,6 +14,8 @@ export interface BrokenServicesPlan {
   readonly entries: Project["status"]["brokenServices"];
   /** The boards that the planner takes for broken, although some of their services work. */
   readonly working: readonly string[];
+  /** The plan's pasts, in which a board is broken if a revision has left it only services that were broken. */
+  readonly pasts: Pasts;
   readonly recheckMs: number | undefined;
 }
 
@@ -24,6 +26,7 @@ export function planBrokenServices(
   nowMs: number,
 ): BrokenServicesPlan {
   const working: string[] = [];
+  const amended = new Map(pasts);
   const waitsMs: (number | undefined)[] = [];
   const entries = boards.flatMap(({ name: board, live: [copy], away, placement }) => {
     const known = placement === "evict" ? [] : (before.get(board) ?? []);
@@ -44,9 +47,15 @@ export function planBrokenServices(
       return waitMs !== 0;
     });
     if (isBroken && services.length < all.length && services.some((name) => !known.includes(name))) working.push(board);
+    if (services.length === all.length) amended.set(board, { type: "broken" });
     return services.length === 0 ? [] : { board, services };
   });
-  return { entries: entries.length === 0 ? undefined : entries, working, recheckMs: shortestWaitMs(waitsMs) };
+  return {
+    entries: entries.length === 0 ? undefined : entries,
+    working,
+    pasts: amended,
+    recheckMs: shortestWaitMs(waitsMs),
+  };
 }
 
 /** Time until the pod is known to work, and is not only between two crashes. Undefined if it is not Ready. */

@@ -152,7 +152,7 @@ export function projectTurnsController(
     };
     const plan = await turns.plan(subject);
     if (await writer.joinUnchanged(plan)) return done;
-    const { entries, working, recheckMs } = planBrokenServices(plan, broken, turns.times.nowMs);
+    const { entries, working, pasts, recheckMs } = planBrokenServices(plan, broken, turns.times.nowMs);
     if (!sameJson(entries, brokenServices)) {
       turns.forgetPasts(objectKey(project), working);
       const boards = counts.boards && {
@@ -161,7 +161,11 @@ export function projectTurnsController(
       };
       return projectStatus.write(project, { ...counts, boards, brokenServices: entries }, 0, signal);
     }
-    const outcome = await turns.carryOut(subject, countUnchangedBoards(group, plan, templateHash(set)), signal);
+    const outcome = await turns.carryOut(
+      subject,
+      countUnchangedBoards(group, { ...plan, pasts }, templateHash(set)),
+      signal,
+    );
     const delayMs = shortestWaitMs([...waitsMs, recheckMs, outcome.kind === "after" ? outcome.delayMs : undefined]);
     return delayMs === undefined ? done : { kind: "after", delayMs };
   }

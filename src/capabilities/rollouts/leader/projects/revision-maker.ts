@@ -35,6 +35,7 @@ import type { RolloutTools } from "../stages/rollout-driver.ts";
 import { StateWriter } from "../stages/state-writer.ts";
 import { pinCopyManager } from "../steered-services.ts";
 import type { Course } from "../values/stamped/choose-groups.ts";
+import { differsOnlyInStamp } from "../values/stamped/choose-values.ts";
 import type { StampedWorkload, StamperResult } from "../values/stamped/values-stamper.ts";
 import {
   buildRevision,
@@ -255,6 +256,11 @@ export class RevisionMaker {
     const course: Course = {
       status,
       approved: group.project.metadata.annotations?.[approvedAnnotation],
+      hasNewCode: listAppliedMembers(group).some((set) => {
+        const { version, revisions } = memberView(group, set);
+        const isKnown = revisions.some((each) => each.version === version);
+        return !isKnown && !revisions.some((each) => differsOnlyInStamp(each.template(), set.spec.template));
+      }),
       readTemplates: () => ({
         now: toTemplates(listAppliedMembers(group)),
         tested: findTemplates(status?.version),

@@ -5,7 +5,13 @@ import { changedValuesAnnotation } from "#api/rules/changed-values.ts";
 import { findPinOfPod } from "#api/rules/daemon-set/board-pins.ts";
 import { shortestWaitMs } from "#controllers/earliest.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
-import { canTest, countRestarts, findNotReadyCause, type Member } from "../../contract/stages/member.ts";
+import {
+  canTest,
+  countRestarts,
+  findMemberFailure,
+  findNotReadyCause,
+  type Member,
+} from "../../contract/stages/member.ts";
 import { MemberTimes, type Moment, type Times } from "../../contract/stages/member-times.ts";
 import type { ClosedFor } from "../../contract/stages/switch-hours.ts";
 import type { RolloutSettings } from "../../contract/stages/terms.ts";
@@ -139,7 +145,7 @@ function beginVersion(change: VersionChange): RolloutStatus {
 
 /**
  * Whether a version that is being replaced counts as good. It does if it runs well everywhere, even for a short time:
- * users expect a rollback to the version that they saw working.
+ * users expect a rollback to the version that they saw working. Busy boards are left out only while they are the fewer.
  */
 function countsAsGood(
   { phase, failures = [], leftBehind = [], version }: RolloutStatus,
@@ -152,7 +158,8 @@ function countsAsGood(
   const behind = new Set(leftBehind.map(({ board }) => board));
   const wasPassed = ({ name, pod }: Member) => pod === undefined && behind.has(name);
   const judged = present.filter((member) => isHealthy(member) || (canTest(member) && !wasPassed(member)));
-  return phase === "Progressing" && judged.length > 0 && judged.every(isHealthy);
+  const busy = present.filter(({ isBusy }) => isBusy);
+  return phase === "Progressing" && judged.length > busy.length && judged.every(isHealthy);
 }
 
 /**
@@ -174,7 +181,7 @@ function withUndoProgress(
   times: ReadonlyMap<string, Times>,
   { versionOf }: Pick<WorkloadView, "versionOf">,
 ): RolloutPlan {
-  const { undoing: cause = "it has failed", ...status } = plan.status;
+  const { undoing: cause = "it has failed", needsAttention: _, ...status } = plan.status;
   if (status.phase !== "Progressing" || status.version !== status.good) return plan;
   const readSteadyMs = ({ name }: Member) => times.get(name)?.steadyMs ?? 0;
   const findDifference = (member: Member): string | undefined => {
@@ -200,5 +207,11 @@ function withUndoProgress(
   const message = `the update is being undone (${cause}); ${where}${findDifference(first)}`;
   const starting = differing.filter((member) => member.pod !== undefined && !findNotReadyCause(member, status.version));
   const waitsMs = starting.map((member) => steadyMsMin - readSteadyMs(member)).filter((ms) => ms > 0);
-  return { ...plan, status: { ...status, undoing: cause, message }, recheckMs: shortestWaitMs(waitsMs) };
+  // The good version may have passed while this board was away, and fail there too.
+  const isStuck = differing.some((member) => findMemberFailure(member) !== undefined);
+  return {
+    ...plan,
+    status: { ...status, undoing: cause, message, ...(isStuck && { needsAttention: true }) },
+    recheckMs: shortestWaitMs(waitsMs),
+  };
 }

@@ -304,6 +304,23 @@ it("ends an undo although a board cannot run the good version", async () => {
   await fleet.runs(["crashes@b4", "v2", "v2", "v2"]);
 });
 
+it("asks for help if an undo returns a board to a version that has passed without it, and fails there", async () => {
+  await start(policy);
+  await fleet.is("Complete");
+  await fleet.small.client.mergePatch(daemonSetResource, web, {
+    metadata: { annotations: { "bramble.io/pinned-boards": '[{"boards":["b1"],"revision":1}]' } },
+  });
+  await fleet.setImage("crashes@b1");
+  await fleet.runs(["crashes@b1", "crashes@b1", "crashes@b1", "v1"]);
+  await fleet.is("Complete");
+  await fleet.patch({
+    metadata: { annotations: { "bramble.io/pinned-boards": null } },
+    spec: { template: { spec: { containers: [{ name: "main", image: "crashes" }] } } },
+  });
+  await fleet.says("on b1, the earlier version is not Ready");
+  await fleet.small.until("it asks for help", async () => (await fleet.status())?.needsAttention === true);
+});
+
 it("undoes a version that keeps restarting its board", async () => {
   await start(policy);
   const b1 = fleet.small.boards.get("b1");

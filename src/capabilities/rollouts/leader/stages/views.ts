@@ -63,11 +63,13 @@ export function daemonSetView(
       const member = buildMember(name, node, own, (pod) => versionOf(pod) === version);
       const refusal = version === current ? refusals.get(name) : undefined;
       const staying = member.pod === undefined ? own.find((pod) => isPodActive(pod) || hasPassedTurn(pod)) : undefined;
+      const obstacle = findTurnObstacle(staying, version, refusal);
       return {
         ...member,
         isLeft,
         wasBroken: broken.has(name),
-        passesTurn: findTurnObstacle(staying, version, refusal) !== undefined,
+        passesTurn: obstacle !== undefined,
+        isBusy: obstacle?.reason === "Busy",
         isUnfit: refusal?.othersFit === true,
         refusal: refusal && (refusal.message ?? findRefusal(set)),
         isMissing: !isLeft && own.length === 0,

@@ -230,6 +230,9 @@ const waits = {
     message: `${subject} cannot test the new version, because its boards went offline with this version (${formatBoardNames(boards)}); bring one back, or undo the version, which may be the cause`,
     needsAttention: true,
   }),
+  busy: (subject: string, boards: readonly string[]) => ({
+    message: `${subject} waits for boards that say "not now": ${formatBoardNames(boards)}`,
+  }),
   approval: (stage: string, approval: string) => ({
     message: `the stage ${stage} waits for \`bramble rollout approve\``,
     approval,
@@ -265,6 +268,7 @@ function describeStageWait(
         const isLate = ({ name }: Member) => (times.get(name)?.presenceMs ?? 0) >= lostMs;
         return { message: endlessWait, needsAttention: facts.members.filter(hasVanished).some(isLate) || undefined };
       }
+      if (members.every(({ isBusy }) => isBusy)) return waits.busy(subject, boardOrMemberNames(members));
       const closed = members.map((member) => (member.pod === undefined ? closedFor(member) : undefined));
       return { message: `${subject} ${closed.includes(undefined) ? "is being updated" : `waits: ${closed[0]}`}` };
     }

@@ -93,6 +93,15 @@ describe.each(["Project", "DaemonSet"] as const)("a %s", (kind) => {
     await fleet.small.until("it is approved", async () => (await status())?.approval === undefined);
   }
 
+  /** A value that is bad only for some boards may pass the first stage. */
+  async function approveUnlessUndone(): Promise<void> {
+    await fleet.small.until(
+      "it has failed or asks",
+      async () => (await status())?.approval !== undefined || (await status())?.phase === "Undone",
+    );
+    if ((await status())?.approval !== undefined) await approve();
+  }
+
   /** b2 and b3 are the group `size=large`. A till crashes with LIMIT=bad. No template names a ConfigMap or Secret. */
   async function start(): Promise<void> {
     fleet = await ProjectFleet.start();
@@ -230,14 +239,24 @@ describe.each(["Project", "DaemonSet"] as const)("a %s", (kind) => {
     await runs("v1:- v1:7 v1:7 v1:-");
   });
 
+  it("gives a group's value its own try when it was undone with a value for all boards", async () => {
+    await start();
+    await bramble("values set daemonset/till LIMIT=7 --group size=large");
+    await asksForApproval();
+    const [kind, data] = isProject ? ["secrets", btoa("bad")] : ["configmaps", "bad"];
+    const base = `/api/v1/namespaces/default/${kind}/till-variables`;
+    await fleet.small.test.send("PATCH", base, { data: { LIMIT: data } }, "application/merge-patch+json");
+    await fleet.small.pass(4_000);
+    await approveUnlessUndone();
+    await is("Undone");
+    await approve();
+    await runs("v1:- v1:7 v1:7 v1:-");
+  });
+
   it("undoes a group's value that fails, and lets later code go on without it", async () => {
     await start();
     await bramble("values set daemonset/till LIMIT=bad --group size=large");
-    await fleet.small.until(
-      "it has failed or asks",
-      async () => (await status())?.approval !== undefined || (await status())?.phase === "Undone",
-    );
-    if ((await status())?.approval !== undefined) await approve();
+    await approveUnlessUndone();
     await is("Undone");
     await fleet.small.pass(15_000);
     expect(await status()).toMatchObject({ phase: "Undone" });

@@ -17,7 +17,7 @@ import {
 } from "../../../contract/values/stamped-copies.ts";
 import type { Use } from "../../../contract/values/value-uses.ts";
 import type { Values } from "../../../contract/values/variant.ts";
-import { digestGroups, type FindFamily, listGroupVariants } from "./compare.ts";
+import { digestGroups, type FindFamily, hasSameBases, listGroupVariants } from "./compare.ts";
 
 /** The templates of an application's workloads, by name. */
 export type Templates = ReadonlyMap<string, PodTemplateSpec>;
@@ -27,6 +27,8 @@ export interface Course {
   readonly status: RolloutStatus | undefined;
   /** The user's `bramble.io/rollout-approved`. */
   readonly approved: string | undefined;
+  /** Whether a service of the Project has new code. All of its services then get the current values. */
+  readonly hasNewCode?: boolean;
   /** The templates as they are now, those of the version in `status`, and the good ones. */
   readTemplates(): {
     readonly now: Templates;
@@ -65,7 +67,7 @@ export function chooseGroups(given: GroupsCase): GroupsChoice {
   });
   const hasCurrent = digest(findValuesOf(template)) === current;
   const { status, approved } = course;
-  if (status?.good === undefined || (hasCurrent && !isNew)) return take(findCurrent, "");
+  if (status?.good === undefined || (hasCurrent && current === "none" && !isNew)) return take(findCurrent, "");
   const { now, tested = now, good = tested } = course.readTemplates();
   const wasTested = tested.get(name);
   // Without a record, values that differ are left from an undo.
@@ -80,6 +82,9 @@ export function chooseGroups(given: GroupsCase): GroupsChoice {
   if (hasCurrent) return take(findCurrent, "");
   const isCodeUnderTest = !hasSameCode(now, good);
   const isUndo = !isNew && wasTested !== undefined && digest(findValuesOf(wasTested)) === current;
+  // They were tried together with values for all boards, which may be the cause. So they get a try of their own.
+  if (isUndo && !wasUndone && !hasSameBases(uses, findValuesOf(wasTested), findValuesOf(template)))
+    return take(findValuesOf(template), "");
   if ((wasUndone || isUndo) && !(isNew && !isCodeUnderTest)) return take(findValuesOf(template), current);
   const isApproved = status.phase === "Progressing" && approved?.includes(status.version) === true;
   // A rollout that has stopped may need just this value.

@@ -83,12 +83,15 @@ export function chooseValues(given: ValuesCase): ValuesChoice {
   // After an undo, the current values may be those that failed. Taking them for a lost copy would repeat the failure.
   const mayReplaceLost = lost !== undefined && workload.metadata.annotations?.[undoneAnnotation] === undefined;
   const hasChanged = Object.entries(seen).some(([use, digest]) => (before.seen[use] ?? digest) !== digest);
-  const takesBases = isNew || given.isUndoToStolen || hasChanged || mayReplaceLost;
+  const takesBases = isNew || given.course.hasNewCode || given.isUndoToStolen || hasChanged || mayReplaceLost;
   const findWanted = (use: Use): Family => {
     const current = findCurrent(use);
     if (given.isUndoToStolen) return current;
     const source = (takesBases ? undefined : findStamped(use)) ?? current;
-    const base = source.base ?? (use.isAdded ? current.base : undefined);
+    // An added object that the stamp lacks is needed for its variants. Its own values are new only the first time.
+    const added =
+      contentVersion(["base", use]) in before.seen ? current.base && { ...current.base, data: {} } : current.base;
+    const base = source.base ?? (use.isAdded ? added : undefined);
     return { base, variants: [...findVariants(use, source), ...current.variants.filter(namesBoards)] };
   };
   const stay = { type: "stay", copies: [], record } as const;
